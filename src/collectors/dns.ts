@@ -1,7 +1,7 @@
 import { Resolver, lookup as systemLookup } from 'node:dns/promises';
 import { toCanonicalAddress } from '../config/hosts.ts';
 import { hasIntervalPassed } from '../model/aligned-timers.ts';
-import { getErrorMessage } from '../model/errors.ts';
+import { getErrorCode, getErrorMessage } from '../model/errors.ts';
 import {
   type DnsAnswer,
   type DnsAnswers,
@@ -111,7 +111,7 @@ function markUnpublished(
 }
 
 function isNotFound(error: unknown): boolean {
-  return error instanceof Error && 'code' in error && error.code === 'ENOTFOUND';
+  return getErrorCode(error) === 'ENOTFOUND';
 }
 
 /**

@@ -1,5 +1,7 @@
 /** Reads and validates the certificates, keys and passwords that a configuration file references. */
+
 import { createPrivateKey, X509Certificate } from 'node:crypto';
+import { getErrorCode } from '../model/errors.ts';
 import type { InlineOrFileSecret } from '../model/web-config.ts';
 import { MAX_CONFIG_BYTES } from '../util/regular-file.ts';
 import type { TextFileReader } from './file-watcher.ts';
@@ -21,9 +23,7 @@ export async function readSecretText(
     return await read(secret.path, MAX_SECRET_BYTES);
   } catch (error) {
     const reason =
-      error instanceof Error && 'code' in error
-        ? String(error.code)
-        : `it is not a regular file of at most ${MAX_SECRET_BYTES} bytes`;
+      getErrorCode(error) ?? `it is not a regular file of at most ${MAX_SECRET_BYTES} bytes`;
     throw new Error(
       `${where} names a file that cannot be read: ${reason}; check that the value is the path of a readable file`,
     );

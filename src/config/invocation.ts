@@ -1,3 +1,4 @@
+import { getErrorCode } from '../model/errors.ts';
 import type { Profile } from '../model/profile.ts';
 import { DEFAULT_PROFILE } from '../profiles/index.ts';
 import { COMPLETION_SHELLS, JSON_SCHEMA_NAMES, type SchemaName, type Shell } from './commands.ts';
@@ -246,6 +247,6 @@ async function readOptionFile<Read>(
  */
 function describeUnreadableFile(path: string, error: unknown): string {
   if (error instanceof Error && !('code' in error)) return error.message;
-  const code = error instanceof Error && 'code' in error ? String(error.code) : 'unknown error';
+  const code = getErrorCode(error) ?? 'unknown error';
   return `cannot read ${quote(path)}: ${describeErrorCode(code)}; specify a readable YAML file`;
 }

@@ -1,7 +1,7 @@
 import { type DataHistory, type DataReading, recordDataReading } from './data-readings.ts';
 import type { DigestGap } from './vocabulary.ts';
 import type { VoterWeight } from './vote-weights.ts';
-import type { RefusalCode } from './write-effects.ts';
+import { getRefusalCode, type RefusalCode } from './write-effects.ts';
 
 export const SERVER_STATES = [
   /** The server reports that it is part of a working cluster. This can be stale after a network partition. */
@@ -315,18 +315,16 @@ export function readDataReading({ commits, role }: ServerStatus): DataReading | 
 }
 
 /** Returns why the server rejects requests, as a clause and with its code if it has one. */
-export function findRefusal({
-  warning,
-  refusal,
-  blocksWrites,
-  failover,
-}: ServerStatus): { readonly reason: string; readonly code: RefusalCode | undefined } | null {
+export function findRefusal(
+  status: ServerStatus,
+): { readonly reason: string; readonly code: RefusalCode | undefined } | null {
+  const { warning, refusal, failover } = status;
   if (failover?.isPrimaryDown && refusal === undefined)
     return {
       reason: `no server accepts writes, because ${failover.activity}`,
       code: 'primary-down',
     };
-  const code = refusal ?? (blocksWrites ? 'writes-refused' : undefined);
+  const code = getRefusalCode(status);
   if (warning === null && code === undefined) return null;
   return { reason: warning ?? 'the server reports that it rejects writes', code };
 }

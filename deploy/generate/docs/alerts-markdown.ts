@@ -1,20 +1,11 @@
-import { readFileSync } from 'node:fs';
-import { parse } from 'yaml';
-import * as z from 'zod';
+import { buildAlerts } from '../prometheus/rules.ts';
+import { DEFAULT_SETTINGS } from '../prometheus/settings.ts';
 
-const rule = z.object({
-  alert: z.string().optional(),
-  labels: z.object({ severity: z.string().optional() }).optional(),
-});
-const ruleFile = z.object({ groups: z.array(z.object({ rules: z.array(rule) })) });
-
-/** Lists the alerts that page, as the shipped rule file defines them. */
+/** Lists the alerts that page. */
 export function renderCriticalAlerts(): string {
-  const text = readFileSync(new URL('../../prometheus/rules.yaml', import.meta.url), 'utf8');
-  const names = ruleFile
-    .parse(parse(text))
-    .groups.flatMap(({ rules }) => rules)
-    .flatMap(({ alert, labels }) => (alert && labels?.severity === 'critical' ? alert : []));
+  const names = buildAlerts(DEFAULT_SETTINGS)
+    .filter(({ severity }) => severity === 'critical')
+    .map(({ name }) => name);
   const links = [...new Set(names)].map((name) => `[${name}](#${name.toLowerCase()})`);
   return `These alerts have the severity \`critical\`: ${links.join(', ')}.\n`;
 }

@@ -1,4 +1,5 @@
 import { describeFileError, UsageError } from '../../config/usage-error.ts';
+import { getErrorCode } from '../../model/errors.ts';
 import type { Profile } from '../../model/profile.ts';
 import { DEFAULT_PROFILE } from '../../profiles/index.ts';
 import { CLIENT_LOG_ADVICE } from '../../profiles/logs/detection.ts';
@@ -77,7 +78,7 @@ async function readLog(path: string, profile: Profile | null): Promise<ExportedL
       stream.destroy();
     }
   } catch (error) {
-    const isGzipError = error instanceof Error && 'code' in error && /^Z_/.test(String(error.code));
+    const isGzipError = error instanceof Error && getErrorCode(error)?.startsWith('Z_');
     const reason = isGzipError
       ? `the gzip data is damaged or incomplete (${error.message}); download the file again`
       : describeFileError(error);

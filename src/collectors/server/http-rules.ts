@@ -8,7 +8,7 @@ import {
   type ServerRole,
   type ServerStatus,
 } from '../../model/server-status.ts';
-import type { RefusalCode } from '../../model/write-effects.ts';
+import { getRefusalCode } from '../../model/write-effects.ts';
 import { isBuiltInStatusPattern } from '../../profiles/patterns.ts';
 import {
   type BacktrackingBudget,
@@ -81,7 +81,7 @@ export function deriveStatusFromHttpResponses(
   const activeVoters = readActiveVoters(query, responses);
   return createServerStatus(state, {
     ...describeRefusal(rules),
-    ...(!rules.some(getRefusal) && describeUnreadRefusal(query, responses, budget)),
+    ...(!rules.some(getRefusalCode) && describeUnreadRefusal(query, responses, budget)),
     stopRisk: rules.find((rule) => rule.stopRisk !== undefined)?.stopRisk ?? null,
     ...describeUnreadStopRisk(query, responses, budget),
     ...(redundancy !== undefined && { redundancy }),
@@ -93,12 +93,8 @@ export function deriveStatusFromHttpResponses(
   });
 }
 
-function getRefusal({ refusal, blocksWrites }: StatusRule): RefusalCode | undefined {
-  return refusal ?? (blocksWrites ? 'writes-refused' : undefined);
-}
-
 function describeRefusal(rules: readonly StatusRule[]): Pick<ServerStatus, 'warning' | 'refusal'> {
-  const [refusal] = rules.flatMap((rule) => getRefusal(rule) ?? []);
+  const [refusal] = rules.flatMap((rule) => getRefusalCode(rule) ?? []);
   const warning = rules.find((rule) => rule.warning !== undefined)?.warning ?? null;
   return { warning, ...(refusal && { refusal }) };
 }
@@ -110,7 +106,7 @@ function describeUnreadRefusal(
   budget: BacktrackingBudget,
 ): Pick<ServerStatus, 'unreadRefusal'> {
   const expected = requests.filter(({ when = {} }) => matchesAll(responses, when, budget));
-  for (const [refusal, group] of groupBy(rules, getRefusal)) {
+  for (const [refusal, group] of groupBy(rules, getRefusalCode)) {
     const fields = group.flatMap(({ when }) => Object.keys(when));
     const sources = expected.filter(({ name }) => fields.some((one) => one.startsWith(`${name}.`)));
     const [path] = sources[0]?.path.split('?') ?? [];

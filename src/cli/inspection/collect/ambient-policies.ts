@@ -26,7 +26,7 @@ import {
 } from '../../kubernetes/network-policies.ts';
 import type { PodObject, StatefulSetObject } from '../../kubernetes/objects.ts';
 import type { PodConnection, PolicyVerdict } from '../../kubernetes/policy-match.ts';
-import { buildPodLabels, REVISION_LABEL } from '../../kubernetes/stateful-set.ts';
+import { buildPodLabels, isPodOutdated } from '../../kubernetes/stateful-set.ts';
 import { ISTIO_ROOT_NAMESPACE } from '../../kubernetes/traffic-resources.ts';
 import { MAX_MESH_RESOURCES, type MeshResources } from './collection.ts';
 
@@ -83,9 +83,8 @@ function listPairs(pods: readonly PodObject[]): Pair[] {
 function addReplacements({ pods, set }: PolicyInput, otherLabels: 'kept' | 'lost'): PodObject[] {
   const spec = set?.spec.template?.spec;
   if (!spec) return [...pods];
-  const revision = set.status?.updateRevision;
   const replacements = pods
-    .filter(({ metadata }) => !revision || metadata.labels?.[REVISION_LABEL] !== revision)
+    .filter((pod) => !set.status?.updateRevision || isPodOutdated(pod, set))
     .map((pod) => {
       const labels = {
         ...(otherLabels === 'kept' && pod.metadata.labels),

@@ -3,7 +3,7 @@ import { mkdir, readdir, realpath, writeFile } from 'node:fs/promises';
 import { dirname, join, sep } from 'node:path';
 import { parseBoundedJson } from '../../../collectors/bounded.ts';
 import { quote, UsageError } from '../../../config/usage-error.ts';
-import { getErrorMessage } from '../../../model/errors.ts';
+import { getErrorCode, getErrorMessage } from '../../../model/errors.ts';
 import { readBytes } from '../../../util/regular-file.ts';
 import { sanitizeLine } from '../../../util/terminal.ts';
 import { maskUrlPasswords } from '../../../util/url-passwords.ts';
@@ -191,6 +191,5 @@ async function readVerified(
 
 /** Returns the code of a file system error, or the message of any other error. */
 function describeFileError(error: unknown): string {
-  if (error instanceof Error && 'code' in error) return String(error.code);
-  return sanitizeLine(getErrorMessage(error));
+  return getErrorCode(error) ?? sanitizeLine(getErrorMessage(error));
 }
