@@ -1,5 +1,6 @@
 import { formatFirstItems } from '../model/lists.ts';
 import { isPeerPort } from '../model/profile.ts';
+import type { ServerStatus } from '../model/server-status.ts';
 import type { Endpoint, Socket } from '../model/socket.ts';
 import type { Evaluation } from '../quorum/evaluation.ts';
 import { findMemberByAddress } from '../quorum/members/resolve-members.ts';
@@ -90,4 +91,8 @@ export function formatPeerPorts({ settings }: Evaluation): string {
     .filter(isPeerPort)
     .map(({ role, ports }) => `${role} port ${ports.join(' or ')}`)
     .join(' and ');
+}
+
+export function formatServerStatus({ state, reason }: ServerStatus): string {
+  return `server status: ${state}${reason === null ? '' : ` (${reason})`}`;
 }

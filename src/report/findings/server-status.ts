@@ -1,9 +1,8 @@
 import type { ServerMode } from '../../model/evidence.ts';
 import type { FindingCode } from '../../model/findings.ts';
 import type { Observation } from '../../model/observation.ts';
-import { findRefusal, type ServerStatus } from '../../model/server-status.ts';
+import type { ServerStatus } from '../../model/server-status.ts';
 import { formatRole, type MemberRole } from '../../model/vocabulary.ts';
-import type { RefusalCode } from '../../model/write-effects.ts';
 import {
   hasConditionLasted,
   isOneShotScan,
@@ -14,15 +13,14 @@ import { toInQuorumFlag } from '../../quorum/local/in-quorum.ts';
 import { isServerFaultTheOnlyProblem } from '../../quorum/local/quorum-status.ts';
 import { getFreshServerStatus } from '../../quorum/local/server-faults.ts';
 import { doesLeaderServeClients } from '../../quorum/members/resolve-members.ts';
-import { formatSentence, formatSocketEvidence } from '../format.ts';
+import { formatServerStatus, formatSocketEvidence } from '../format.ts';
 import { detectMissingCoordinator } from './coordinator.ts';
 import {
-  type CauseAndRemedy,
   type FindingWithoutSeverity,
   HUNG_SERVER_REMEDY,
   type ProblemDetector,
 } from './finding.ts';
-import { FAILED_FAILOVER_REMEDY } from './primaries.ts';
+import { detectRejectedConnections, detectRejectedWork } from './refusals.ts';
 
 /** Detects problems that the local server reports about itself. */
 export const SERVER_STATUS_DETECTORS: readonly ProblemDetector[] = [
@@ -94,7 +92,7 @@ function detectServerNotServing({
     code: 'server-not-serving',
     certainty: 'confirmed',
     summary: describeRefusal(status),
-    evidence: [formatStatus(status)],
+    evidence: [formatServerStatus(status)],
     cause:
       "The server's own status shows a problem that its connections do not. It may still be starting, electing a leader or catching up, or it may be sealed or belong to another cluster.",
     remedy:
@@ -125,10 +123,6 @@ function describeRefusal({ reason }: ServerStatus): string {
   return `According to the server's status, ${reason ?? 'it is not serving'}.`;
 }
 
-function formatStatus({ state, reason }: ServerStatus): string {
-  return `server status: ${state}${reason === null ? '' : ` (${reason})`}`;
-}
-
 function detectMarkedDown({ observation }: Evaluation): FindingWithoutSeverity | null {
   if (getFreshServerStatus(observation)?.status.isMarkedDown !== true) return null;
   return {
@@ -139,62 +133,6 @@ function detectMarkedDown({ observation }: Evaluation): FindingWithoutSeverity |
     cause:
       'The server is shutting down, or an operator has disabled its gossip. It stays ready while it can still pass writes on to the others.',
     remedy: "Enable gossip again with the system's own tools, or restart this member first.",
-  };
-}
-
-const LOST_DATA: CauseAndRemedy = {
-  cause:
-    'Every server with a copy of this data is down, or the data was never assigned to a server. The other data still accepts writes.',
-  remedy:
-    'Bring back the stopped members with their volumes. Do not delete a volume or force an empty copy, unless you accept the loss of that data.',
-};
-
-function detectRejectedWork({ observation, settings }: Evaluation): FindingWithoutSeverity | null {
-  const status = getFreshServerStatus(observation)?.status;
-  const refusal = status && findRefusal(status);
-  if (status === undefined || !refusal) return null;
-  return {
-    code: 'server-rejects-work',
-    certainty: 'confirmed',
-    summary: formatSentence(refusal.reason),
-    evidence: [formatStatus(status)],
-    cause:
-      'The server deliberately rejects requests to protect itself, typically after it reaches a storage or memory limit. This does not affect its vote or its readiness.',
-    remedy:
-      settings.profile.advice.acceptWorkAgain ??
-      "Resolve the reported condition, and then clear any alarm with the system's own tools. A restart usually does not help.",
-    ...(refusal.code && EXPLANATION_BY_REFUSAL[refusal.code]),
-  };
-}
-
-/** The refusals that the server has not chosen, so that the profile's advice about its limits does not apply. */
-const EXPLANATION_BY_REFUSAL: Readonly<Partial<Record<RefusalCode, CauseAndRemedy>>> = {
-  'primary-down': {
-    cause:
-      'The primary data server has failed, and no replica has taken over. If this lasts, no replica qualifies, for example because of its priority or because its data is too old.',
-    remedy: FAILED_FAILOVER_REMEDY,
-  },
-  loading: {
-    cause:
-      'The primary has restarted before a replica took over, and is reading its data from disk.',
-    remedy: 'Wait until the data is loaded. A restart would make the server start over.',
-  },
-  'shard-unavailable': LOST_DATA,
-  'data-unavailable': LOST_DATA,
-};
-
-function detectRejectedConnections({ observation }: Evaluation): FindingWithoutSeverity | null {
-  const refusal = getFreshServerStatus(observation)?.status.connectionRefusal;
-  if (refusal === undefined) return null;
-  return {
-    code: 'server-rejects-connections',
-    certainty: 'confirmed',
-    summary: `New clients cannot connect, because ${refusal.reason}.`,
-    evidence: ['repeated requests on a new connection have failed'],
-    cause:
-      'The server has reached its limit of clients or of open files. Clients that are already connected can still work, so this does not affect readiness.',
-    remedy:
-      'Find the client that holds the connections, and close them or raise the limit. Do not restart the server first, because the clients would connect again.',
   };
 }
 
@@ -214,7 +152,7 @@ function detectRejectedLogin({ observation, settings }: Evaluation): FindingWith
       status.deniedRequest === undefined
         ? "The server rejects status requests as unauthorized, so quorum-probe checks only the server's connections."
         : `The server denies the request for ${status.deniedRequest}, so quorum-probe may not know the leader or the server's list of voters.`,
-    evidence: [formatStatus(status)],
+    evidence: [formatServerStatus(status)],
     cause: status.isLoginRejected
       ? 'The server rejected the configured login. The password may have changed since the server started, or the user may lack a permission.'
       : 'The credentials are missing, wrong or expired, or they lack the permission to read the status.',
@@ -242,7 +180,7 @@ function detectLostStatus({
     certainty: 'confirmed',
     summary:
       "quorum-probe can no longer read the server's status, so it checks only the server's connections.",
-    evidence: [formatStatus(server.status)],
+    evidence: [formatServerStatus(server.status)],
     cause:
       'The status endpoint worked earlier. The server may now have an internal error, or its TLS settings or certificate may have changed.',
     remedy:
@@ -271,7 +209,7 @@ function detectUnknownStatus({
     certainty: 'confirmed',
     summary:
       "quorum-probe cannot read the server's status, so it checks only the server's connections.",
-    evidence: [formatStatus(server.status)],
+    evidence: [formatServerStatus(server.status)],
     cause:
       unsupportedRemedy !== undefined
         ? "The cluster's configuration does not support the status request."
@@ -289,7 +227,7 @@ function detectUnusedQuorum({ observation }: Evaluation): FindingWithoutSeverity
     code: 'quorum-not-used',
     certainty: 'confirmed',
     summary: `There is no quorum to watch, because ${status.noQuorum}.`,
-    evidence: [formatStatus(status)],
+    evidence: [formatServerStatus(status)],
     cause:
       "The servers do not vote in this configuration, so quorum-probe checks only each server's ports and status.",
     remedy:

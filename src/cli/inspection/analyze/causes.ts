@@ -38,7 +38,6 @@ import { classifyMeshCauses, type MeshCauses } from './mesh-causes.ts';
 import { findNetworkFailureCauses } from './network-causes.ts';
 import { promoteNotes } from './note-effects.ts';
 import { findPlacementRisks } from './placement-causes.ts';
-import { findUnreadyPods } from './pod-causes.ts';
 import { findOutdatedPolicy } from './policy-causes.ts';
 import { findMembersWithSwappedPorts } from './port-causes.ts';
 import { type CauseRule, collectMembers, isWarningOrCritical, rankCauses } from './ranking.ts';
@@ -46,6 +45,7 @@ import { findDownDataServers, findOpenSlots, findUnsyncedReplicas } from './repl
 import type { DiagnosedProblem } from './schema.ts';
 import { findUnreachableSidecars } from './sidecar-causes.ts';
 import { findSeveralWriters, findUnassignedServers } from './status-causes.ts';
+import { findUnreadyPods } from './unready-causes.ts';
 import { putFailingMemberFirst, verifyCause } from './verify-causes.ts';
 import { advisesChangingData, findSharedVolumes } from './volume-causes.ts';
 

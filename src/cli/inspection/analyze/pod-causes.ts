@@ -6,7 +6,6 @@ import type { ContainerState } from '../collect/collection.ts';
 import { describeContainerState, findFailedDataServer, isContainerFailing } from './containers.ts';
 import {
   type AnalysisContext,
-  createDiagnosedProblem,
   type EvaluatedMember,
   findServerContainerState,
   isFailing,
@@ -14,8 +13,8 @@ import {
   isMemberDown,
   isMissedByLeader,
 } from './evaluate-member.ts';
-import { explainEvents, findReadinessFailure } from './event-causes.ts';
-import { type MemberFailureExplanation, mergeFailureExplanationsByCode } from './explanations.ts';
+import { explainEvents } from './event-causes.ts';
+import type { MemberFailureExplanation } from './explanations.ts';
 import { explainExit, explainLog, isQuotedError, mergeExplanationsByQuote } from './log-causes.ts';
 import type { DiagnosedProblem } from './schema.ts';
 
@@ -203,7 +202,7 @@ function explainContainers(member: EvaluatedMember): MemberFailureExplanation | 
  * Explains a failure that is visible in a container's status: a failed image pull, an OOM kill or a
  * start error. Returns null for other failures.
  */
-function explainContainer(
+export function explainContainer(
   member: string,
   container: ContainerState,
 ): MemberFailureExplanation | null {
@@ -269,7 +268,7 @@ export function describeStrategyPatch(command: string | undefined): string {
     : ` A deleted pod can return with the old template, because the StatefulSet has no rollingUpdate.partition. To prevent that, first run ${command}`;
 }
 
-function describeCrash(member: string, container: ContainerState): MemberFailureExplanation {
+export function describeCrash(member: string, container: ContainerState): MemberFailureExplanation {
   return {
     member,
     code: 'init-container-failed',
@@ -278,88 +277,5 @@ function describeCrash(member: string, container: ContainerState): MemberFailure
     cause: 'The server starts only after all init containers have succeeded.',
     remedy: `${formatRemedy('init-container-failed', { POD: quoteShellArgument(member), CONTAINER: quoteShellArgument(container.name) })} ${REPLACE_POD_ADVICE}`,
     evidence: container.logTail ?? [],
-  };
-}
-
-/**
- * How long a pod must be unready before `diagnose` reports it. The grace period allows for the
- * initial delay of a readinessProbe.
- */
-const UNREADY_GRACE_MS = 90_000;
-
-/** Reports pods that Services do not route to although their server is running. */
-export function findUnreadyPods({ members, profile }: AnalysisContext): DiagnosedProblem[] {
-  const unready = members.filter(
-    (member) =>
-      member.ready === false &&
-      !isMemberDown(member) &&
-      !member.details.isTerminating &&
-      findFailedDataServer(member.details.containers) === undefined,
-  );
-  const hasEndpoints = members.some(({ ready }) => ready === true);
-  const severity = hasEndpoints ? 'warning' : 'critical';
-  const impact = hasEndpoints ? '' : ', so the client Service has no endpoints';
-  const sidecars = unready.flatMap((member): MemberFailureExplanation[] => {
-    const { name, details } = member;
-    const sidecar = details.containers.find(
-      (container) => container.role === 'sidecar' && isContainerFailing(container),
-    );
-    // A running quorum-probe sidecar is unready on purpose while its member is outside the quorum,
-    // so that is not a sidecar failure.
-    if (sidecar === undefined || (sidecar.isRunning && isInQuorum(member) !== true)) return [];
-    const failure = explainContainer(name, sidecar) ?? describeCrash(name, sidecar);
-    const cause =
-      'Any failing container makes its pod unready, so Services send no clients to that pod.';
-    return [
-      { ...failure, code: 'sidecar-failing', severity, title: failure.title + impact, cause },
-    ];
-  });
-  const names = unready
-    .filter((member) => isInQuorum(member) === true && member.details.unreadyMs > UNREADY_GRACE_MS)
-    .map(({ name }) => name)
-    .filter((name) => !sidecars.some(({ member }) => member === name));
-  if (names.length === 0) return mergeFailureExplanationsByCode(sidecars);
-  return [
-    ...mergeFailureExplanationsByCode(sidecars),
-    createDiagnosedProblem({
-      code: 'pod-not-ready',
-      severity,
-      members: names,
-      headline: `${joinWithAnd(names)}: the readiness check fails${impact}`,
-      summary: `The server in ${joinWithAnd(names)} is in the quorum, but its pod is not Ready.`,
-      cause: 'A readiness probe or a readiness gate fails for a reason other than the quorum.',
-      remedy: [
-        formatRemedy('pod-not-ready', { POD: quoteShellArgument(names[0] ?? 'POD') }),
-        ...(profile.advice.readinessCheck === undefined ? [] : [profile.advice.readinessCheck]),
-      ].join(' '),
-      evidence: unready.flatMap((member) => {
-        const failure = names.includes(member.name) ? findReadinessFailure(member) : null;
-        return failure === null ? [] : `${member.name}: ${failure}`;
-      }),
-      ...explainReadinessGates(
-        unready.filter(({ name }) => names.includes(name)),
-        impact,
-      ),
-    }),
-  ];
-}
-
-/** The kubelet names the readiness gates only if all containers are ready, so a failed probe is then an old one. */
-function explainReadinessGates(
-  unready: readonly EvaluatedMember[],
-  impact: string,
-): Partial<DiagnosedProblem> {
-  const evidence = unready.flatMap(({ name, details }) => {
-    const condition = details.events.find(({ reason }) => reason === 'ReadinessGatesNotReady');
-    return condition === undefined ? [] : `${name}: ${condition.message}`;
-  });
-  if (evidence.length < unready.length) return {};
-  return {
-    headline: `${joinWithAnd(unready.map(({ name }) => name))}: a readiness gate is not met${impact}`,
-    cause:
-      "All containers are ready, but no controller has set the quoted condition of the pod's readinessGates to True.",
-    remedy:
-      'Install or repair the controller that sets this condition, or remove the readiness gate from the pod template.',
-    evidence,
   };
 }

@@ -1,0 +1,69 @@
+/** Detects a server that runs, but rejects writes or new connections. */
+import { findRefusal } from '../../model/server-status.ts';
+import type { RefusalCode } from '../../model/write-effects.ts';
+import type { Evaluation } from '../../quorum/evaluation.ts';
+import { getFreshServerStatus } from '../../quorum/local/server-faults.ts';
+import { formatSentence, formatServerStatus } from '../format.ts';
+import type { CauseAndRemedy, FindingWithoutSeverity } from './finding.ts';
+import { FAILED_FAILOVER_REMEDY } from './primaries.ts';
+
+const LOST_DATA: CauseAndRemedy = {
+  cause:
+    'Every server with a copy of this data is down, or the data was never assigned to a server. The other data still accepts writes.',
+  remedy:
+    'Bring back the stopped members with their volumes. Do not delete a volume or force an empty copy, unless you accept the loss of that data.',
+};
+
+export function detectRejectedWork({
+  observation,
+  settings,
+}: Evaluation): FindingWithoutSeverity | null {
+  const status = getFreshServerStatus(observation)?.status;
+  const refusal = status && findRefusal(status);
+  if (status === undefined || !refusal) return null;
+  return {
+    code: 'server-rejects-work',
+    certainty: 'confirmed',
+    summary: formatSentence(refusal.reason),
+    evidence: [formatServerStatus(status)],
+    cause:
+      'The server deliberately rejects requests to protect itself, typically after it reaches a storage or memory limit. This does not affect its vote or its readiness.',
+    remedy:
+      settings.profile.advice.acceptWorkAgain ??
+      "Resolve the reported condition, and then clear any alarm with the system's own tools. A restart usually does not help.",
+    ...(refusal.code && EXPLANATION_BY_REFUSAL[refusal.code]),
+  };
+}
+
+/** The refusals that the server has not chosen, so that the profile's advice about its limits does not apply. */
+const EXPLANATION_BY_REFUSAL: Readonly<Partial<Record<RefusalCode, CauseAndRemedy>>> = {
+  'primary-down': {
+    cause:
+      'The primary data server has failed, and no replica has taken over. If this lasts, no replica qualifies, for example because of its priority or because its data is too old.',
+    remedy: FAILED_FAILOVER_REMEDY,
+  },
+  loading: {
+    cause:
+      'The primary has restarted before a replica took over, and is reading its data from disk.',
+    remedy: 'Wait until the data is loaded. A restart would make the server start over.',
+  },
+  'shard-unavailable': LOST_DATA,
+  'data-unavailable': LOST_DATA,
+};
+
+export function detectRejectedConnections({
+  observation,
+}: Evaluation): FindingWithoutSeverity | null {
+  const refusal = getFreshServerStatus(observation)?.status.connectionRefusal;
+  if (refusal === undefined) return null;
+  return {
+    code: 'server-rejects-connections',
+    certainty: 'confirmed',
+    summary: `New clients cannot connect, because ${refusal.reason}.`,
+    evidence: ['repeated requests on a new connection have failed'],
+    cause:
+      'The server has reached its limit of clients or of open files. Clients that are already connected can still work, so this does not affect readiness.',
+    remedy:
+      'Find the client that holds the connections, and close them or raise the limit. Do not restart the server first, because the clients would connect again.',
+  };
+}
