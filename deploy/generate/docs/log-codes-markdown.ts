@@ -10,7 +10,8 @@ export function renderLogCodes(): string {
     [...groupBy(signatures, (signature) => signature.code)]
       .sort(([a], [b]) => (a < b ? -1 : 1))
       .map(([name, group]) => [
-        code(name),
+        // Earlier releases had a heading for each code, to which users' own pages may link.
+        `<a id="${name}"></a>${code(name)}`,
         [...new Set(group.map(({ title }) => title))].join(', or '),
       ]),
   );
