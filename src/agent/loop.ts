@@ -85,7 +85,7 @@ export interface AgentDependencies extends SocketPollerDependencies {
    */
   readonly onFault: (error: unknown) => void;
   readonly schedule: (work: () => void, afterMs: number) => void;
-  /** Present while the sidecar waits for the members file. */
+  /** Says why the file in `--members-file` cannot be read yet. It is set only while the sidecar waits for that file. */
   readonly describeMissingMembersFile?: (() => string | undefined) | undefined;
 }
 

@@ -220,7 +220,7 @@ export const envoyResponseSchema = z.discriminatedUnion('kind', [
 const definePartialList = <Entry extends z.ZodType>(entry: Entry) =>
   z.strictObject({ entries: z.array(entry).max(512), isWhole: z.boolean() });
 
-/** Validates a `VoterWeight`. `vote-weights.ts` documents the fields. */
+/** Validates a `WatchedPrimary`. `server-status.ts` documents the fields. */
 export const watchedPrimarySchema = z.strictObject({
   group: printableTextSchema,
   id: printableTextSchema,
@@ -228,6 +228,7 @@ export const watchedPrimarySchema = z.strictObject({
   state: z.enum(PRIMARY_STATES),
 });
 
+/** Validates a `VoterWeight`. `vote-weights.ts` documents the fields. */
 export const voterWeightSchema = z.strictObject({
   group: countSchema,
   weight: countSchema,

@@ -123,7 +123,10 @@ export interface EvaluationSettings {
   readonly mayShareHost?: boolean;
   /** True if the pod's manifests enable TLS between the members. */
   readonly hasQuorumTls?: boolean | undefined;
-  /** True if only a manifest's default enables the status request, and no login is configured for it. */
+  /**
+   * True if the server is queried only because of `--also-ask`, which the manifests set by default, and no login is
+   * configured. A denied request is then only a note, because the user has not asked for it.
+   */
   readonly isStatusOptional?: boolean;
   /** Says why the members file cannot be used yet. Nothing is evaluated until it can. */
   readonly missingMembersFile?: string | undefined;

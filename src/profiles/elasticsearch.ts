@@ -47,7 +47,8 @@ const SHARD_RULES: HttpStatusQuery['rules'] = [
 /**
  * Elasticsearch records each restriction on writes as a numbered "block" (`IndexMetadata`, `Metadata`).
  * Block 12 makes an index read-only if a disk is nearly full, and blocks 6 and 13 make the whole
- * cluster read-only. OpenSearch's block 10 forbids new indices (`DiskThresholdMonitor`). The filter omits an index's other blocks, because lifecycle policies and
+ * cluster read-only. OpenSearch's block 10 forbids new indices (`DiskThresholdMonitor`).
+ * The filter omits an index's other blocks, because lifecycle policies and
  * searchable snapshots set them on purpose. It selects `retryable` only to keep the response small.
  */
 const BLOCK_FILTER =

@@ -3,11 +3,11 @@
  * makes a condition fail briefly, and must not page anyone.
  */
 
-/** An election behind a service mesh takes up to this long. */
+/** A continuous failure is an outage after this time. A leader election behind a service mesh can take as long. */
 const UNBROKEN_MS = 60_000;
 /** An ensemble that keeps losing its quorum is down, although no single failure lasts long enough. */
 const REPEATED = { windowMs: 300_000, minFailures: 3, minTotalMs: 100_000 };
-/** An outage of repeated failures ends after this time without one. */
+/** If repeated failures have caused an outage, it ends once nothing has failed for this long. */
 const RECOVERY_MS = 60_000;
 
 interface Failure {

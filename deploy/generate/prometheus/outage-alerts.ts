@@ -26,7 +26,8 @@ export function buildOutageAlerts(context: AlertContext): readonly Page[] {
 
 function buildTwoLeadersAlert(context: AlertContext): OutagePage {
   const { settings, templates, records } = context;
-  // A record would delay this page on vmalert, and QuorumLost would then be sent without it.
+  // This alert reads the gauge directly, because vmalert sees the result of a recording rule one evaluation
+  // late. QuorumLost would then be sent first, and its remedy can discard the writes of one side.
   const primaries = '(quorum_probe_primary or last_over_time(quorum_probe_primary[40s])) == 1';
   return {
     name: 'QuorumTwoLeaders',

@@ -6,7 +6,7 @@ export interface AnnotationTemplates {
   readonly ensemble: string;
   /** Expands to `cluster/namespace/pod`. The instance or else the job replaces a missing pod. */
   readonly pod: string;
-  /** Expands to the command that examines the alert's ensemble. */
+  /** Expands to the `quorum-probe` command that the responder should run first, such as `diagnose statefulset/NAME`. */
   readonly firstCommand: string;
   /** Returns a template that lists the matching series of the alert's ensemble. */
   listInEnsemble(list: SeriesList): string;

@@ -1,4 +1,4 @@
-/** Names the sidecar if a pod stays Pending because no node has room for its requests. */
+/** Reports the sidecar as the cause if its resource requests keep a pod from being scheduled. */
 import {
   formatPolicyCommand,
   formatPolicyName,

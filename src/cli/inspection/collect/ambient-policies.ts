@@ -202,7 +202,10 @@ function checkAuthorization(
   return { denial, doubts };
 }
 
-/** ALLOW policies add up, so a connection that none of them allows is certain to fail only if all are known. */
+/**
+ * One matching ALLOW policy is enough to permit a connection. If no known policy matches, the denial is
+ * therefore certain only if every policy could be read.
+ */
 function isDenialCertain(
   path: PodConnection & AuthorizationVerdict,
   policies: readonly AuthorizationPolicy[],
