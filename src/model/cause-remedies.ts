@@ -2,6 +2,7 @@
  * The remedy of each cause, as `diagnose` prints it and as the runbook's chapter "Causes" shows it. A finder
  * adds to it, or replaces it, only if its evidence allows a more specific step.
  */
+import { fillInRemedy, type RemedyValues } from './remedy.ts';
 
 const CHECK_NETWORK =
   'Check the network policies on both sides (kubectl get networkpolicy). If none applies, check the routes and firewalls of the nodes that `kubectl get pod -o wide` shows.';
@@ -9,7 +10,6 @@ const FIX_LOGGED_ERROR = 'Fix the error that `kubectl logs POD -c CONTAINER --pr
 const ALLOW_ONE_EVICTION =
   'Set `maxUnavailable: 1` in the PodDisruptionBudget, and remove any `minAvailable`.';
 
-/** Backticks mark code for the runbook. A word in capitals is a placeholder that the finder fills in. */
 export const CAUSE_REMEDIES = {
   'split-brain':
     'Stop all clients and back up the data of both sides. Choose the side to keep, and check that it has a quorum. Then stop the members of the other side, move their data to a backup folder, and start them with the member list of the side that you keep. Writes that only the other side accepted must be restored from the backup.',
@@ -138,14 +138,6 @@ export const CAUSE_REMEDIES = {
     'Spread the voters over three zones with `topologySpreadConstraints` on `topology.kubernetes.io/zone`. A pod with a zonal volume cannot move to another zone.',
 } as const;
 
-export type CauseCode = keyof typeof CAUSE_REMEDIES;
-
-/** Returns a cause's remedy as plain text. The caller quotes each value that is part of a command. */
-export function formatRemedy(
-  code: CauseCode,
-  values: Readonly<Record<string, string>> = {},
-): string {
-  return CAUSE_REMEDIES[code]
-    .replaceAll('`', '')
-    .replace(/\b[A-Z_]{3,}\b/g, (word) => values[word] ?? word);
+export function formatRemedy(code: keyof typeof CAUSE_REMEDIES, values?: RemedyValues): string {
+  return fillInRemedy(CAUSE_REMEDIES[code], values);
 }

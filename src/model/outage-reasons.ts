@@ -33,3 +33,11 @@ export const OUTAGE_REASON_DESCRIPTIONS: Readonly<Record<OutageReason, string>> 
   'connections-refused': 'no member that could take a write accepts new connections',
   'writes-refused': 'the server reports a condition that its profile calls a block of writes',
 };
+
+/** The remedies that hold for every system, for reports and the runbook. The profiles have those of single systems. */
+export const OUTAGE_REMEDIES = {
+  'data-unavailable':
+    'Bring back the stopped members with their volumes. Do not delete a volume or force an empty copy, unless you accept the loss of that data.',
+  'no-primary':
+    "Read the voters' logs for the reason why the failover was aborted, and let a replica take over. Do that before the old primary returns, unless it has saved its data, because the replicas would copy its empty data set.",
+} satisfies Partial<Record<OutageReason, string>>;

@@ -1,5 +1,6 @@
 import type { HttpStatusQuery, Profile } from '../model/profile.ts';
 import { ELASTICSEARCH_LOG_RULES } from './logs/elasticsearch.ts';
+import { formatOutageRemedies } from './outage-remedies.ts';
 import {
   DEFAULT_TROUBLESHOOTING_HINTS,
   type DetectionRules,
@@ -109,8 +110,7 @@ export const elasticsearch: Profile = {
     staleAddress: 'Java caches the old address for es.networkaddress.cache.ttl (60 s by default).',
     givesUp: 'after three failed checks of 10 s each (cluster.fault_detection)',
     withoutQuorum: 'Elasticsearch has no elected master: it refuses writes and changes to indices.',
-    acceptWorkAgain:
-      'Free disk space or enlarge the volumes (GET /_cat/allocation), and the indices become writable by themselves. Remove a cluster.blocks setting through /_cluster/settings.',
+    acceptWorkAgain: formatOutageRemedies('disk-watermark', 'cluster-read-only'),
     rejectedLogin:
       'Define the user in the file realm (the files users and users_roles), and its role in roles.yml. A node that has not joined its cluster cannot read the security index, so it rejects a user that was created through the API, and its pod can be ready although it does not serve.',
     rolloutWithoutStatus:

@@ -1,5 +1,6 @@
 import type { Profile } from '../model/profile.ts';
 import { ETCD_LOG_RULES } from './logs/etcd.ts';
+import { formatOutageRemedies } from './outage-remedies.ts';
 import {
   DEFAULT_TROUBLESHOOTING_HINTS,
   type DetectionRules,
@@ -36,8 +37,7 @@ export const etcd: Profile = {
     staleAddress:
       'If a peer URL contains an IP address, replace it with a DNS name: etcdctl member update ID --peer-urls=https://NAME:2380.',
     givesUp: 'after its election timeout (--election-timeout, 1 s by default)',
-    acceptWorkAgain:
-      'Save a snapshot, and run etcdctl compact with the current revision. Run etcdctl defrag on one member at a time, and then etcdctl alarm disarm. If the data still needs the space, raise --quota-backend-bytes.',
+    acceptWorkAgain: formatOutageRemedies('database-full'),
     withoutQuorum: 'etcd refuses writes and linearizable reads.',
   },
   ownWord: null,

@@ -1,5 +1,6 @@
 import type { Profile } from '../model/profile.ts';
 import { REDIS_LOG_RULES } from './logs/redis.ts';
+import { formatOutageRemedies } from './outage-remedies.ts';
 import {
   type ContainerMatcher,
   DEFAULT_TROUBLESHOOTING_HINTS,
@@ -7,8 +8,7 @@ import {
   definePort,
 } from './system.ts';
 
-export const ACCEPT_WRITES_AGAIN =
-  'Resolve the reported condition: free space on the volume, raise maxmemory, or repair the replicas. Redis then accepts writes again by itself. Do not restart the master, because it may have data that it could not save.';
+export const ACCEPT_WRITES_AGAIN = `Do not restart the master, because it may have data that it could not save. ${formatOutageRemedies('save-failed', 'memory-full', 'replicas-missing')} Redis then accepts writes again by itself.`;
 
 export const ACCEPT_NEW_PASSWORD =
   "To rotate a password, first run `ACL SETUSER default '>NEW'` with redis-cli on every running server and sentinel that requires the old one, and then `CONFIG SET masterauth NEW` on every Redis server. The servers then accept both passwords during the rollout.";

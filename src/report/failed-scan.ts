@@ -1,3 +1,4 @@
+import { formatFindingRemedy } from '../model/finding-remedies.ts';
 import type { Observation } from '../model/observation.ts';
 import type { Report } from '../model/report.ts';
 import type { EvaluationSettings } from '../model/settings.ts';
@@ -70,8 +71,7 @@ function describeFailedScan(error: string | null): UnknownStateCause {
     summary: `quorum-probe cannot see this pod's sockets: ${error}.`,
     evidence: [error],
     cause: 'The socket table cannot be read, or quorum-probe gets no CPU time.',
-    remedy:
-      'Check that /proc is mounted and readable in the quorum-probe container, and check whether that container is throttled by its CPU limit.',
+    remedy: formatFindingRemedy('stale-scan'),
   };
   return { reason: error, finding };
 }
@@ -84,8 +84,7 @@ function describeMissingMembersFile(reason: string): UnknownStateCause {
     evidence: [reason],
     cause:
       'The server has not written its configuration yet, the path is wrong, or the volume with the file is not mounted in the quorum-probe container.',
-    remedy:
-      'Wait until the server has started. If it already runs, correct --members-file, or mount its volume at that path.',
+    remedy: formatFindingRemedy('members-file-missing'),
   };
   return { reason: `waiting for the members file: ${reason}`, finding };
 }

@@ -2,12 +2,12 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { renderUpgradeNotes } from '../../../test/released/breaks.ts';
 import { renderCriticalAlerts } from './alerts-markdown.ts';
-import { renderCauses } from './causes-markdown.ts';
 import { renderFindings } from './findings-markdown.ts';
 import { renderListingFormats } from './listings-markdown.ts';
 import { renderLogCodes } from './log-codes-markdown.ts';
 import { renderMetrics } from './metrics-markdown.ts';
 import { renderCommands, renderOptions } from './options-markdown.ts';
+import { renderLoginAdvice } from './remedies-markdown.ts';
 import { renderStatefulSetFields } from './statefulset-markdown.ts';
 import {
   renderDistributions,
@@ -44,7 +44,7 @@ export const GENERATED_BLOCKS: readonly GeneratedBlock[] = [
   { page: 'deploy/REFERENCE.md', name: 'commands', text: renderCommands() },
   { page: 'deploy/RUNBOOK.md', name: 'critical-alerts', text: renderCriticalAlerts() },
   { page: 'deploy/RUNBOOK.md', name: 'findings', text: renderFindings() },
-  { page: 'deploy/RUNBOOK.md', name: 'causes', text: renderCauses() },
+  { page: 'deploy/RUNBOOK.md', name: 'login-advice', text: renderLoginAdvice() },
   { page: 'deploy/RUNBOOK.md', name: 'without-quorum', text: renderSystemsWithoutQuorum() },
 ];
 

@@ -2,11 +2,16 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { GENERATED_BLOCKS, readPage, replaceBlock } from './blocks.ts';
+import { replaceRemedies } from './remedies-markdown.ts';
 
-for (const block of GENERATED_BLOCKS) {
-  const before = readPage(block.page);
-  const after = replaceBlock(before, block);
-  if (after === before) continue;
-  writeFileSync(join(import.meta.dirname, '../../..', block.page), after);
-  process.stdout.write(`${block.page}: ${block.name} written\n`);
+function updatePage(page: string, part: string, update: (text: string) => string): void {
+  const before = readPage(page);
+  const after = update(before);
+  if (after === before) return;
+  writeFileSync(join(import.meta.dirname, '../../..', page), after);
+  process.stdout.write(`${page}: ${part} written\n`);
 }
+
+for (const block of GENERATED_BLOCKS)
+  updatePage(block.page, block.name, (text) => replaceBlock(text, block));
+updatePage('deploy/RUNBOOK.md', 'remedies', replaceRemedies);

@@ -6,6 +6,7 @@ import { adviseOnGivenLogin } from '../inspection/collect/login-advice.ts';
 import { describeMissingProgram } from '../inspection/collect/read-pod.ts';
 import type { EnsembleInspectionResult } from '../inspection/inspect.ts';
 import { findStatusGap } from './evidence.ts';
+import { formatRefusalRemedy } from './refusal-remedies.ts';
 
 export interface AccessProblem {
   /** What cannot be read. */
@@ -15,8 +16,7 @@ export interface AccessProblem {
   readonly cause: string;
 }
 
-const LOGIN_FIX =
-  "Add --pod-login to use the pods' own login, or set --server-client-config to a login and TLS settings with which rollout may read the servers' status.";
+const LOGIN_FIX = formatRefusalRemedy('status-unreadable');
 
 export function findAccessProblem(
   inspection: EnsembleInspectionResult,

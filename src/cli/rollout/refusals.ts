@@ -4,6 +4,7 @@ import type { RolloutRisk } from '../../model/rollout-risks.ts';
 import { quoteShellArgument } from '../../model/shell.ts';
 import { joinWithAnd } from '../../util/terminal.ts';
 import type { DiagnosedProblem } from '../inspection/analyze/schema.ts';
+import { formatRefusalRemedy } from './refusal-remedies.ts';
 import { findCreationBlocker, lacksJoinEvidence } from './revision-guard.ts';
 import { isAccepted, offerRisks } from './risks.ts';
 import { isLeftOut, type RolloutPodSelection } from './selection.ts';
@@ -83,8 +84,7 @@ export function explainElectionRisk(state: RolloutState, { name }: RolloutPod): 
 }
 
 function describeRisk({ causes, pods }: RolloutState, risk: RolloutRisk): string {
-  if (risk === 'too-few-voters')
-    return 'Add voters first, or choose a time at which writes may pause during each restart.';
+  if (risk === 'too-few-voters') return formatRefusalRemedy('too-few-voters');
   const unable = pods.filter(({ canElect }) => canElect === false && risk === 'quorum-at-risk');
   const cause =
     causes.find(({ code }) => code === risk) ??
@@ -101,7 +101,7 @@ function describeRisk({ causes, pods }: RolloutState, risk: RolloutRisk): string
 export function explainUnseenVoters(pod: RolloutPod): Refusal {
   return {
     risk: 'unseen-voters',
-    text: `${pod.name} may stop only while all other members work, but some voters run outside this StatefulSet, and these pods do not show whether those members work. Check them with diagnose where they run.`,
+    text: `${pod.name} may stop only while all other members work, but some voters run outside this StatefulSet, and these pods do not show whether those members work. ${formatRefusalRemedy('unseen-voters')}`,
   };
 }
 
@@ -126,7 +126,7 @@ export const ACCEPT_UNREAD_STATUS = `to continue without it, ${offerRisks('statu
 export function explainBlockedRepair({ name }: RolloutPod): Refusal {
   return {
     risk: 'budget-blocks-repair',
-    text: `${name} has no vote, but its disruption budget allows no eviction while so many pods are unready. If you accept the risk, rollout deletes such pods instead, which needs the RBAC permission to delete pods.`,
+    text: `${name} has no vote, but its disruption budget allows no eviction while so many pods are unready. ${formatRefusalRemedy('budget-blocks-repair')}`,
   };
 }
 
@@ -152,7 +152,7 @@ function checkStandalone(
       : `${name} may run standalone, because it listens for clients but not for the other members. Its log shows whether it does.`;
   return {
     risk: 'ran-standalone',
-    text: `${finding} If it rejoined with that data, it would silently differ from them. First take ${name} out of the client Service, because it keeps accepting writes (quorum-probe explain ran-standalone shows how). Correct its member list, and check that the other members have a quorum and the data that you want to keep. Only then, in ${name}, ${discardData}. Then run kubectl delete pod ${quoteShellArgument(name)}, restore the client Service, and run rollout again.`,
+    text: `${finding} If it rejoined with that data, it would silently differ from them. ${formatRefusalRemedy('ran-standalone', { POD: quoteShellArgument(name), NOTE: 'quorum-probe explain ran-standalone shows how', DISCARD_DATA: discardData })}`,
   };
 }
 
@@ -234,7 +234,7 @@ function checkUnknownPorts(
       : `The servers in ${joinWithAnd(names)} are connected to each other, but do not listen on the expected ports. They may be a working quorum on other ports.`;
   return {
     risk: 'unknown-ports',
-    text: `${finding} Name those ports with --ports.`,
+    text: `${finding} ${formatRefusalRemedy('unknown-ports')}`,
     // A server that is starting can connect to its peers before it opens its client port.
     condition: `the expected ports of ${joinWithAnd(names)} are not open yet`,
   };
@@ -314,7 +314,7 @@ function checkBudget(
     skipped === 0 ? 'even if all pods are ready' : 'while the skipped pods are unready';
   return {
     risk,
-    text: `The disruption budget ${budget.name} (${budget.limit}) allows no eviction ${condition}. Set its maxUnavailable to ${skipped + 1} for the rollout, and remove any minAvailable.`,
+    text: `The disruption budget ${budget.name} (${budget.limit}) allows no eviction ${condition}. ${formatRefusalRemedy('budget-blocks-eviction', { EVICTIONS: String(skipped + 1) })}`,
   };
 }
 

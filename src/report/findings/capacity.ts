@@ -1,3 +1,4 @@
+import { formatFindingRemedy } from '../../model/finding-remedies.ts';
 import type { Listener } from '../../model/link.ts';
 import { formatNameList, truncateList } from '../../model/lists.ts';
 import type { Socket } from '../../model/socket.ts';
@@ -79,7 +80,7 @@ function detectExhaustedDescriptors(evaluation: Evaluation): FindingWithoutSever
     evidence: formatSocketEvidence([...listeners, ...active]),
     cause:
       'The server has reached its limit of open file descriptors, usually because clients leak connections. Less often, only its accept thread is stuck.',
-    remedy: `Look for "Too many open files" in the server's log, and compare the number of entries in /proc/PID/fd with /proc/PID/limits. Stop the client that leaks connections, or raise the limit (ulimit -n).`,
+    remedy: formatFindingRemedy('file-descriptors-exhausted'),
   };
 }
 
@@ -177,6 +178,6 @@ function detectClientLimit({
     ),
     cause:
       'A client leaks connections, or many clients share one source address behind NAT or a mesh proxy.',
-    remedy: `Find the client (kubectl get pod -A -o wide) and fix or restart it. If the connections are legitimate, raise ${setting}.`,
+    remedy: formatFindingRemedy('client-connection-limit', { CONNECTION_LIMIT: setting }),
   };
 }

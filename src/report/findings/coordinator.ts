@@ -1,4 +1,5 @@
 /** Detects that the members of a system with an elected coordinator have lost that coordinator. */
+import { formatFindingRemedy } from '../../model/finding-remedies.ts';
 import { hasConditionLasted, type TrackedConditionKey } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import {
@@ -39,7 +40,9 @@ export function detectMissingCoordinator(evaluation: Evaluation): FindingWithout
     evidence,
     cause:
       'The coordinator has failed and no other member was elected, usually because the store that holds the election is unavailable. The members stay ready, because each can still do its own work.',
-    remedy: `Restart no member yet. Check the store first (${settings.profile.advice.memberList}), and then the log of the last coordinator.`,
+    remedy: formatFindingRemedy('coordinator-missing', {
+      SETTING: settings.profile.advice.memberList,
+    }),
   };
 }
 

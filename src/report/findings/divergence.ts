@@ -1,5 +1,6 @@
 import { MAX_READING_AGE_MS } from '../../model/data-readings.ts';
 import { formatDuration } from '../../model/duration.ts';
+import { formatFindingRemedy } from '../../model/finding-remedies.ts';
 import { formatNameList, truncateList } from '../../model/lists.ts';
 import type { TroubleshootingAdvice } from '../../model/profile.ts';
 import { VOLUME_REPAIR_HINT } from '../../model/volume-repair.ts';
@@ -98,6 +99,6 @@ export function buildDivergenceFinding(
     remedy:
       certainty === 'confirmed' && minority.length > 0
         ? `Back up the data of all members, because each side can hold writes that the other lacks. If the majority has the data that you want to keep, then in ${names}, one member at a time, ${discardData ?? 'move its data to a backup folder'}, and delete the pod. Restart no other member before that. ${VOLUME_REPAIR_HINT}`
-        : 'Restart no member and move no data yet. Run diagnose again while few clients write, so that it can compare all members. The runbook section data-diverged has the further steps.',
+        : `${formatFindingRemedy('data-diverged')} The runbook section data-diverged has the further steps.`,
   };
 }

@@ -1,4 +1,5 @@
 import type { EnsembleTopology } from '../../model/ensemble.ts';
+import { formatFindingRemedy } from '../../model/finding-remedies.ts';
 import { formatNameList, truncateList } from '../../model/lists.ts';
 import { createNameShortener } from '../../model/member-names.ts';
 import { MESH_HINT_BY_KIND } from '../../model/mesh-advice.ts';
@@ -13,6 +14,7 @@ import {
 } from '../../quorum/ensemble/report-timing.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import type { NetworkIsolationStatus } from '../../quorum/local/isolation.ts';
+import { formatSentence } from '../format.ts';
 import { detectDivergedData } from './divergence.ts';
 import type { CauseAndRemedy, FindingWithoutSeverity, ProblemDetector } from './finding.ts';
 
@@ -80,7 +82,7 @@ function detectDuplicateLeader(
     remedy:
       withMajority.length > 1
         ? `Stop all client writes and back up the data of both sides before you restart anything, because one side will lose its recent writes. Then give all members the same voter list (${advice.memberList}). The runbook section QuorumTwoLeaders has the steps.`
-        : `If a leader without a majority does not step down after its timeout, compare the members' voter lists (${advice.memberList}) and then restart that leader.`,
+        : formatFindingRemedy('duplicate-leader', { SETTING: advice.memberList }),
   };
   return withMajority.length > 0 ? finding : { ...finding, ...LEADERS_WITHOUT_FOLLOWERS };
 }
@@ -106,7 +108,7 @@ function detectMemberListMismatch(
     ),
     cause:
       'A resize or reconfiguration has not reached all pods, so the quorum-probe sidecars and probably the servers have different member lists.',
-    remedy: `If a resize is stuck, follow "If a resize went wrong" in deploy/OPERATIONS.md. Give all servers the same members (${memberList}), and all quorum-probe sidecars the same --members${memberListChanges === null ? '' : `; ${memberListChanges}`}.`,
+    remedy: `If a resize is stuck, follow "If a resize went wrong" in deploy/OPERATIONS.md. ${formatFindingRemedy('member-list-mismatch', { SETTING: memberList })}${memberListChanges === null ? '' : ` ${formatSentence(memberListChanges)}`}`,
   };
 }
 
@@ -136,7 +138,7 @@ export function buildIsolationFinding(
       ),
     ),
     cause: `The network between this pod and a majority of its peers has dropped packets for ${((nowMs - isolation.sinceMs) / 1000).toFixed(1)} s. A reachable peer would have refused the connection or returned an error.`,
-    remedy: `Check this pod's node and its network links, its routes, and the network policies on both sides${givesUp === null ? '' : `. The server itself detects the partition only ${givesUp}`}.`,
+    remedy: `${formatFindingRemedy('isolated')}${givesUp === null ? '' : ` The server itself detects the partition only ${givesUp}.`}`,
   };
 }
 
@@ -165,7 +167,7 @@ export function buildPartitionFindings(
         seen.map(({ from, to, reach }) => `${shorten(from)} to ${shorten(to)}: ${reach}`),
       ),
       cause: explainPartition(partition, profile, hasQuorum),
-      remedy: PARTITION_REMEDY,
+      remedy: formatFindingRemedy('partial-partition'),
     },
   ];
 }
@@ -181,9 +183,6 @@ export function explainPartition(
     : `No member reports a quorum. ${title} cannot elect a leader, although these members still reach both sides: ${formatNameList(hubs)}.`;
   return `The network drops packets between these members only. Common reasons are a failed switch or link, a missing route, a network policy and a firewall. ${quorum}`;
 }
-
-export const PARTITION_REMEDY =
-  'Repair the network between the members of each pair: compare the nodes that they run on (their switch, rack or zone, routes and firewalls), and the network policies of both. Until then, do not restart a member that is in the quorum.';
 
 /**
  * Detects a risk of split brain: the members' voter lists differ so much that two separate groups
@@ -208,7 +207,6 @@ function detectSplitBrainRisk({
     ),
     cause:
       'More than one voter was added, removed or replaced in a single step, and only some members have the new list. The next election can produce two leaders and lose acknowledged writes.',
-    remedy:
-      'Do not restart the leader. Apply the previous manifest, which restores the old list and removes any added pods. Delete the pods that still have the new list one at a time. Then resize by one voter at a time (deploy/OPERATIONS.md#resizing).',
+    remedy: formatFindingRemedy('split-brain-risk'),
   };
 }

@@ -1,3 +1,4 @@
+import { formatFindingRemedy } from '../../model/finding-remedies.ts';
 import {
   FINDING_CODES,
   type FindingCode,
@@ -76,14 +77,12 @@ export function assignSeveritiesAndSort(drafts: readonly FindingWithoutSeverity[
   );
 }
 
-export const HUNG_SERVER_REMEDY =
-  'Check this process for CPU throttling, garbage collection pauses and disk latency, and take a thread dump (kill -QUIT for a JVM). If it does not recover, check that the other members have a quorum without it, or that the quorum is already lost, and then restart it.';
+export const HUNG_SERVER_REMEDY = formatFindingRemedy('accept-queue-backlog');
 
 /**
  * The advice for a peer that does not respond, if either the peer or the network could be at fault.
  */
-export const SILENT_PEER_REMEDY =
-  "Check the peer's pod first: whether it is running, CPU throttling, garbage collection and disk latency. Then check both nodes and any packet filter between them (NetworkPolicy, security group, CNI).";
+export const SILENT_PEER_REMEDY = formatFindingRemedy('silent-peer');
 
 /** The remedy if none of the peers responds. */
 export const ISOLATED_POD_REMEDY =

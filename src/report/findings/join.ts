@@ -1,3 +1,4 @@
+import { formatFindingRemedy } from '../../model/finding-remedies.ts';
 import type { Link } from '../../model/link.ts';
 import { formatNameList, truncateList } from '../../model/lists.ts';
 import { getQuorumPort } from '../../model/profile.ts';
@@ -36,8 +37,7 @@ export const CONNECT_FAILURE_DETECTORS: readonly ProblemDetector[] = [
 export const HANDSHAKE_FAILURE_EXPLANATION: CauseAndRemedy = {
   cause:
     'The members reach each other, but one side rejects the handshake. The likeliest reasons are a TLS certificate or setting, different SASL credentials, and a wrong server ID (such as myid).',
-  remedy:
-    'Run kubectl logs for the pods on both sides, because the server that closes the connection logs the reason.',
+  remedy: formatFindingRemedy('handshake-fails'),
 };
 
 export function listConnectFailures(
@@ -110,7 +110,9 @@ export function explainDroppedPackets(
     ({ address }) =>
       getPeerReport(observation, findMemberByAddress(members, address)?.name ?? '') !== null,
   );
-  const remedy = `Check the network policies for the ${formatFilteredPorts(evaluation)} (kubectl get networkpolicy).`;
+  const remedy = formatFindingRemedy('peer-connecting', {
+    PEER_PORTS: formatFilteredPorts(evaluation),
+  });
   return areSidecarsReachable
     ? {
         cause:
@@ -208,6 +210,6 @@ export function diagnoseFailureToJoinLeader(evaluation: Evaluation): FindingWith
     cause: isConnected
       ? `This member reaches the leader but does not finish syncing with it. Common reasons are a full or stalled disk, a data directory that is damaged or has a newer epoch than the leader, a snapshot transfer that times out, and a transaction that exceeds this server's size limit.${loop === undefined ? ' A firewall may also reject connections to the quorum port.' : ''}${meshNote}`
       : `The leader's quorum-probe sidecar responds, but the servers have no connection. Suspect the TLS or SASL settings, a wrong server ID or member list, or a firewall that rejects the peer ports. The servers' logs (kubectl logs) tell them apart. After a network fault, the server may also just be waiting for its next attempt.${meshNote}`,
-    remedy: `Read this server's log (kubectl logs, or quorum-probe diagnose)${isConnected ? ' and check the free space and latency of its disk' : " and compare its settings with the leader's"}. Do not restart the other members, because the quorum depends on them.`,
+    remedy: `${formatFindingRemedy('cannot-join-leader')} ${isConnected ? "Also check the free space and latency of this member's disk." : "Also compare this member's settings with the leader's."}`,
   };
 }

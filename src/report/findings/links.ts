@@ -1,4 +1,5 @@
 import { detectTcpStall } from '../../links/stall.ts';
+import { formatFindingRemedy } from '../../model/finding-remedies.ts';
 import { isLinkEstablished } from '../../model/link.ts';
 import { formatNameList, truncateList } from '../../model/lists.ts';
 import { isPeerPort, requiresConnectionInEachDirection } from '../../model/profile.ts';
@@ -217,7 +218,7 @@ function detectMissingPeers(evaluation: Evaluation): FindingWithoutSeverity | nu
     summary: `These peers are missing from the quorum: ${missing}.`,
     evidence: formatPeerConnectionEvidence(evaluation),
     cause: `${describeMissingPeers(evaluation, peers)}${isMeshConfigUnknown(evaluation) ? ' The mesh may also reject a peer, for example if its pod has no mesh proxy.' : ''}${leftover}`,
-    remedy: `Check the pods first (kubectl get pod, kubectl logs). If they are running, read their quorum-probe reports and check the network policies between the pods.${members.length > 0 ? '' : ' Set --members, or --service and --replicas, to see the names of the missing peers.'}`,
+    remedy: `${formatFindingRemedy('peer-missing')}${members.length > 0 ? '' : ' Set --members, or --service and --replicas, to see the names of the missing peers.'}`,
   };
 }
 
@@ -317,8 +318,7 @@ function detectConnectionChurn({
     ],
     cause:
       'Members are retrying an election, a health check connects to the peer ports, clients reset their connections, or a proxy accepts connections that it cannot forward.',
-    remedy:
-      'No action is needed while there is a quorum. Otherwise, fix the other reported problems first. Do not point tcpSocket probes at peer ports.',
+    remedy: formatFindingRemedy('connection-churn'),
   };
 }
 
@@ -348,8 +348,7 @@ function detectIdleElectionLinks(evaluation: Evaluation): FindingWithoutSeverity
     evidence: formatSocketEvidence(open, `no connection on port ${port}`),
     cause:
       'A member has left since the last election, or a proxy closed idle connections (Envoy does after one hour).',
-    remedy:
-      'No action is needed if all members are running. The servers reopen these connections for each election.',
+    remedy: formatFindingRemedy('idle-election-links'),
   };
 }
 
@@ -373,6 +372,6 @@ function detectKeepaliveOff(evaluation: Evaluation): FindingWithoutSeverity | nu
     summary: 'TCP keepalive is off on election connections.',
     evidence: formatSockets(rows),
     cause: `${title} leaves TCP keepalive off by default.`,
-    remedy: `Optional: ${advice.keepalive}, so that a firewall that drops idle connections does not slow the next election.`,
+    remedy: formatFindingRemedy('keepalive-off', { ENABLE_KEEPALIVE: advice.keepalive }),
   };
 }

@@ -4,6 +4,7 @@ import type {
   IstioResourceName,
   LoopbackForwardingCause,
 } from '../../model/evidence.ts';
+import { formatFindingRemedy } from '../../model/finding-remedies.ts';
 import type { Listener } from '../../model/link.ts';
 import { formatNameList } from '../../model/lists.ts';
 import { listPeerPorts } from '../../model/profile.ts';
@@ -237,7 +238,7 @@ const GENERIC_CAUSE =
   'Istiod is older than 1.10, or is configured to forward inbound traffic to localhost: PILOT_ENABLE_INBOUND_PASSTHROUGH=false (1.10 to 1.20), meshConfig.inboundTrafficPolicy.mode: LOCALHOST (1.22 and later), or a Sidecar ingress with defaultEndpoint 127.0.0.1.';
 
 function listAllRemedies({ settings: { profile } }: Evaluation): string {
-  return `Upgrade Istiod to Istio 1.10 or later and remove any setting that forwards inbound traffic to localhost. Or let the server listen on all addresses (${profile.advice.listenEverywhere}). Or ${adviseExcludingPorts(listPeerPorts(profile))}.`;
+  return `${formatFindingRemedy('mesh-loopback-delivery', { SETTING: profile.advice.listenEverywhere })} Or ${adviseExcludingPorts(listPeerPorts(profile))}.`;
 }
 
 /** Returns evidence that the proxy's connection attempts are being reset, or `null` if there is none. */

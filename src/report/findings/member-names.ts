@@ -1,3 +1,4 @@
+import { formatFindingRemedy } from '../../model/finding-remedies.ts';
 import type { Link } from '../../model/link.ts';
 import { formatNameList, truncateList } from '../../model/lists.ts';
 import { formatPodFqdn, isLocalPodService } from '../../model/names.ts';
@@ -102,7 +103,9 @@ function detectServiceMismatch({
     evidence: [`/etc/hosts: ${formatPodFqdn(identity)}`, `--service: ${service.name}`],
     cause:
       "--service is not the StatefulSet's serviceName, so DNS does not publish the members under the names that quorum-probe looks up.",
-    remedy: `Set --service=${quoteShellArgument(identity.service)}, or omit it: with only --replicas, quorum-probe reads the Service name from /etc/hosts. If ${identity.service} is not the intended headless Service, correct the StatefulSet's serviceName.`,
+    remedy: formatFindingRemedy('service-mismatch', {
+      SERVICE: quoteShellArgument(identity.service),
+    }),
   };
 }
 
@@ -137,7 +140,7 @@ function detectUnlistedPod(evaluation: Evaluation): FindingWithoutSeverity | nul
     evidence: formatDnsResults(members),
     cause:
       'The member list is out of date (for example after scaling up), belongs to another ensemble, or has a wrong name or address for this pod.',
-    remedy: `If kubectl scale added this pod beyond --replicas, scale back and follow the resizing guide (deploy/OPERATIONS.md#resizing). Otherwise, list the whole ensemble, including this pod, in --replicas, --members or --members-file. If the list is correct, set --pod-name to this pod's name in the list, or set --pod-ip. ${POLICY_UPDATE_REMEDY}`,
+    remedy: `${formatFindingRemedy('not-a-member')} ${POLICY_UPDATE_REMEDY}`,
   };
 }
 
@@ -163,7 +166,9 @@ function detectUnresolvedMembers(evaluation: Evaluation): FindingWithoutSeverity
     cause: isDnsFailing
       ? 'DNS lookups of these names fail, so quorum-probe cannot tell whether the members exist.'
       : '--members, --members-file, --service or --replicas is wrong, the pods were never created, or the headless service does not publish them.',
-    remedy: `Compare the member names with the output of kubectl get pod -o wide and kubectl get service: a pod's DNS name is POD.SERVICE, where SERVICE is the StatefulSet's serviceName${full === null ? '' : `; this pod's own full name is ${full}`}. Correct the list, or create the pods and the Service that it names.`,
+    remedy: formatFindingRemedy('members-unresolved', {
+      NOTE: full && `this pod's own full name is ${full}`,
+    }),
   };
 }
 
@@ -194,7 +199,7 @@ function detectUnpublishedPod(evaluation: Evaluation): FindingWithoutSeverity | 
       : `This pod's DNS name ${self.name} does not resolve, so its peers cannot find it while it is not ready.`,
     evidence: formatDnsResults(hidden.length === 0 ? [self] : hidden),
     cause: `The headless Service publishes only ready pods, but no pod can become ready before it finds the others. DNS also returns NXDOMAIN if the Service does not exist${identity.kind === 'unknown' ? '' : ` (the StatefulSet's serviceName is ${identity.service})`}.`,
-    remedy: `Set publishNotReadyAddresses: true on the headless service that gives the members their names, and make sure that it exists (kubectl get service).${cannotBind}`,
+    remedy: `${formatFindingRemedy('bootstrap-unpublished')}${cannotBind}`,
   };
 }
 
@@ -269,7 +274,7 @@ function detectStaleAddresses(evaluation: Evaluation): FindingWithoutSeverity | 
     summary: `This member is connected, or connecting, to addresses that no member has: ${formatNameList(stale.map(({ text }) => text))}.`,
     evidence: [...formatSocketEvidence(stale), ...formatDnsResults(members)],
     cause: `The peer's pod was replaced and got another address, and this server still uses the one it resolved before${stale.every(({ former }) => former !== null) ? '' : "; or quorum-probe's list of members is out of date"}.`,
-    remedy: `Compare these addresses with the output of kubectl get pod -o wide. Restart this member's server if it keeps using an old address${resolvesNames === null ? '' : ` (${resolvesNames})`}, or correct --members. Before a restart, check that the quorum can tolerate a failure.${staleAddress === null ? '' : ` ${staleAddress}`}`,
+    remedy: `${formatFindingRemedy('stale-peer-address', { NOTE: resolvesNames })}${staleAddress === null ? '' : ` ${staleAddress}`}`,
   };
 }
 
@@ -316,8 +321,7 @@ function detectUnmatchedMembers(evaluation: Evaluation): FindingWithoutSeverity 
     evidence: [...formatSocketEvidence(links), ...formatDnsResults(missing)],
     cause:
       "The members' names do not resolve to the source addresses of their packets. Common reasons are one ClusterIP Service per pod, NAT between the pods, dual-stack addresses and a wrong name.",
-    remedy:
-      "Configure names that resolve to each member's own pod address (the headless service of the StatefulSet), or the pod addresses themselves.",
+    remedy: formatFindingRemedy('members-unmatched'),
     ...(links.some((link) => isOnUnlistedNetwork(evaluation, link)) && {
       cause:
         'The peers connect over a network that the member list does not cover, and the sockets do not show which member has which address there.',
@@ -351,6 +355,6 @@ function detectVoterDifference({
     ]),
     cause:
       'The ensemble was reconfigured without updating quorum-probe, or the StatefulSet was scaled without reconfiguring the servers.',
-    remedy: `If the server's list is correct, update --replicas, --members or --observers. Otherwise, change the servers' member list by one voter at a time (deploy/OPERATIONS.md#resizing). ${POLICY_UPDATE_REMEDY}`,
+    remedy: `${formatFindingRemedy('configured-voters-differ')} ${POLICY_UPDATE_REMEDY}`,
   };
 }

@@ -1,5 +1,7 @@
 /** The descriptions, causes and remedies of the misconfigurations that mesh-config.ts detects. */
+
 import type { EnvoyPortConfig, IstioResourceName } from '../../model/evidence.ts';
+import { formatFindingRemedy } from '../../model/finding-remedies.ts';
 import { formatNameList } from '../../model/lists.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { formatSentence } from '../format.ts';
@@ -111,7 +113,7 @@ export const PORT_IN_NO_SERVICE: MisconfigurationText = {
   explain: (_, ports) => ({
     cause:
       "The headless Service does not list these ports, or lists them under other numbers than the server's, so that the other members' proxies have no listener for them.",
-    remedy: `Add ports ${ports.join(', ')} to the headless Service, with targetPort equal to port. Or ${adviseExcludingPorts(ports)}.`,
+    remedy: `${formatFindingRemedy('port-in-no-service', { PORTS: ports.join(', ') })} Or ${adviseExcludingPorts(ports)}.`,
   }),
 };
 

@@ -1,4 +1,5 @@
 /** Reports what the test connections and the proxy's configuration show about new connections. */
+import { formatFindingRemedy } from '../../model/finding-remedies.ts';
 import { formatNameList } from '../../model/lists.ts';
 import { createNameShortener } from '../../model/member-names.ts';
 import type { Report } from '../../model/report.ts';
@@ -54,7 +55,7 @@ export function detectFailedMeshPaths(evaluation: Evaluation): FindingWithoutSev
     certainty: 'confirmed',
     evidence: [`repeated test connections to ${path} were closed or got no response`],
     cause: `A mesh resource or a network policy breaks this path.${resources === null ? '' : ` This pod's proxy applies ${resources} to the port.`}`,
-    remedy: `Undo the latest change to ${resources === null ? '' : `${resources}, or to `}the mesh resources and network policies that apply to the members. They can be in the members' namespace or in the mesh's own. Restart no member until this finding has cleared.`,
+    remedy: formatFindingRemedy('mesh-path-failed', { NOTE: resources && `such as ${resources}` }),
   } as const;
   const fault = `new connections through the mesh to ${path} fail`;
   if (quorumStatus.inQuorum.kind === 'out')
@@ -127,7 +128,6 @@ export function detectBlockedElectionPorts({
     summary: `New connections to ${path} fail, so the quorum can be lost at the next election.`,
     evidence: [`repeated test connections to ${path} were refused or got no response`],
     cause: 'A NetworkPolicy or a firewall blocks the election port.',
-    remedy:
-      'Allow the port between all members (kubectl get networkpolicy). Restart no member until this finding has cleared.',
+    remedy: formatFindingRemedy('election-port-blocked'),
   };
 }

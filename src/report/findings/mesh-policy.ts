@@ -1,5 +1,6 @@
 import { groupBy } from '../../model/collections.ts';
 import type { PolicyDenial } from '../../model/evidence.ts';
+import { formatFindingRemedy } from '../../model/finding-remedies.ts';
 import { formatNameList } from '../../model/lists.ts';
 import { listPeerPorts } from '../../model/profile.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
@@ -129,6 +130,6 @@ export function detectPossiblePolicyDenial(evaluation: Evaluation): FindingWitho
       `${PROXY_CONFIGURATION_EVIDENCE}, ${ports}: the result of the inbound RBAC filter is unknown`,
     ],
     cause,
-    remedy: `Check whether rbac.denied rises in the output of \`kubectl exec POD -c istio-proxy -- pilot-agent request GET stats | grep rbac\`. If it does: ${remedy}`,
+    remedy: `${formatFindingRemedy('mesh-policy-unverified', { STATS_COMMAND: '`kubectl exec POD -c istio-proxy -- pilot-agent request GET stats | grep rbac`' })} If it does: ${remedy}`,
   };
 }

@@ -1,3 +1,4 @@
+import { formatFindingRemedy } from '../../model/finding-remedies.ts';
 import type { MeshKind } from '../../model/link.ts';
 import { formatNameList, truncateList } from '../../model/lists.ts';
 import { listPeerPorts } from '../../model/profile.ts';
@@ -159,8 +160,7 @@ function detectMissingUpstream(evaluation: Evaluation): FindingWithoutSeverity |
     ],
     cause:
       'The proxy accepted the connection but has not been able to connect to the peer: the peer is down, refuses plaintext or mutual TLS, or is not known to the mesh.',
-    remedy:
-      "Check the proxy's connect failures for the peer (istioctl proxy-config endpoint, --ask envoy), the mutual TLS mode on both sides, and the peer's quorum-probe report.",
+    remedy: formatFindingRemedy('proxy-missing-upstream'),
   };
 }
 
@@ -196,7 +196,6 @@ function detectExhaustedPorts({ settings, table }: Evaluation): FindingWithoutSe
     ),
     cause:
       'There are too many clients, or they reconnect too often. Each inbound connection uses one source port of 127.0.0.6 until a minute after it closes.',
-    remedy:
-      'Find the clients that open a connection for each request (health checks, clients without a pool) and let them reuse connections, widen net.ipv4.ip_local_port_range in the pod, or exclude the client port from the mesh (traffic.sidecar.istio.io/excludeInboundPorts).',
+    remedy: formatFindingRemedy('exhausted-passthrough-ports'),
   };
 }

@@ -1,4 +1,5 @@
 /** Detects servers that should be one ensemble, but accept writes independently of each other. */
+import { formatFindingRemedy } from '../../model/finding-remedies.ts';
 import { formatNameList } from '../../model/lists.ts';
 import {
   hasConditionLasted,
@@ -32,8 +33,7 @@ export function detectMultipleWriters(evaluation: Evaluation): FindingWithoutSev
     code: 'multiple-writers',
     cause:
       'The configuration of a server lists no other member or names its own pod as the primary, or a former primary has not learned of a failover.',
-    remedy:
-      'Stop all client writes, and back up the data of each of these servers before you restart or reconfigure anything. A server that joins another one discards its own writes. The runbook section QuorumTwoLeaders has the steps.',
+    remedy: formatFindingRemedy('multiple-writers'),
   } as const;
   // `diagnose` compares all pods itself, and reports a split brain as its own cause.
   if (isOneShotScan(history)) return null;

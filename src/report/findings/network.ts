@@ -1,4 +1,5 @@
 import { detectTcpStall } from '../../links/stall.ts';
+import { formatFindingRemedy } from '../../model/finding-remedies.ts';
 import { formatNameList, truncateList } from '../../model/lists.ts';
 import { formatFourTuple, type Socket } from '../../model/socket.ts';
 import {
@@ -105,7 +106,9 @@ function detectMtuBlackHole(evaluation: Evaluation): FindingWithoutSeverity | nu
     ),
     cause:
       'The path MTU is smaller than this pod\'s MTU, and the ICMP error ("fragmentation needed" or "packet too big") does not come back. Common reasons are a tunnel or VPN, an overlay network whose MTU is too high, and a firewall that drops ICMP.',
-    remedy: `Lower the MTU of the pod network to the path MTU (a CNI setting), or allow ICMP. To confirm the fault, run ping -M do -s ${Math.max(0, (vitals.pathMtuBytes ?? 1_500) - 28)} from this pod to the peer.`,
+    remedy: formatFindingRemedy('mtu-black-hole', {
+      BYTES: String(Math.max(0, (vitals.pathMtuBytes ?? 1_500) - 28)),
+    }),
   };
 }
 
@@ -187,8 +190,7 @@ function detectLossyLink(evaluation: Evaluation): FindingWithoutSeverity | null 
     ),
     cause:
       'The network drops packets or acknowledgements. Common reasons are a congested or faulty switch, a faulty network card or driver, a rate limit, and an overloaded node.',
-    remedy:
-      "Compare the members' reports. If all of them name the same peer, suspect that peer's node. If this member names all peers, suspect this node. Check that node for interface drops (ip -s link, ethtool -S), rate limits and high load.",
+    remedy: formatFindingRemedy('lossy-link'),
   };
 }
 
@@ -215,7 +217,6 @@ function detectSlowPeer(evaluation: Evaluation): FindingWithoutSeverity | null {
     ),
     cause:
       "The peer's process reads data more slowly than it arrives: it lacks CPU or is throttled, collects garbage, or waits for its disk. The network is not the limit, because the peer's kernel acknowledges the data.",
-    remedy:
-      "Check the peer's pod for CPU throttling, garbage collection pauses, disk latency and memory pressure. If the round-trip time is long, also check the size of its receive buffer.",
+    remedy: formatFindingRemedy('slow-peer'),
   };
 }

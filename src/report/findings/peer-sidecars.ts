@@ -1,4 +1,5 @@
 import type { PeerResponse } from '../../model/evidence.ts';
+import { formatFindingRemedy } from '../../model/finding-remedies.ts';
 import type { MeshKind } from '../../model/link.ts';
 import { truncateList } from '../../model/lists.ts';
 import { AMBIENT_TUNNEL_ADVICE, MESH_HINT_BY_KIND } from '../../model/mesh-advice.ts';
@@ -73,8 +74,7 @@ export function explainUnreachableSidecars(mesh: MeshKind): CauseAndRemedy {
   return mesh === 'none' || mesh === 'unknown'
     ? {
         cause: "A NetworkPolicy or a firewall probably blocks the sidecars' port.",
-        remedy:
-          "Allow the sidecars' port (4888 by default) between the members in every NetworkPolicy and firewall.",
+        remedy: formatFindingRemedy('peer-sidecars-unreachable'),
       }
     : {
         cause:

@@ -1,6 +1,9 @@
 /** Detects faults of the data servers that replicate outside the quorum, which the votes do not show. */
+
+import { formatFindingRemedy } from '../../model/finding-remedies.ts';
 import { formatNameList } from '../../model/lists.ts';
 import { createNameShortener } from '../../model/member-names.ts';
+import { OUTAGE_REMEDIES } from '../../model/outage-reasons.ts';
 import { holdsShards } from '../../model/profile.ts';
 import { isReadable } from '../../model/server-status.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
@@ -14,15 +17,13 @@ export const PRIMARY_DETECTORS: readonly ProblemDetector[] = [
   detectShardWithoutPrimary,
 ];
 
-export const FAILED_FAILOVER_REMEDY =
-  "Read the voters' logs for the reason why the failover was aborted, and let a replica take over. Do that before the old primary returns, unless it has saved its data, because the replicas would copy its empty data set.";
-
 function detectLostPrimary(evaluation: Evaluation): FindingWithoutSeverity | null {
   const lost = listLostPrimaries(evaluation);
   const [first] = lost;
   if (first === undefined) return null;
   const { group, address, state, betterPeers } = first;
   const { rejoinPrimary = '' } = evaluation.settings.profile.advice;
+  const remedy = formatFindingRemedy('primary-lost', { REJOIN_PRIMARY: rejoinPrimary });
   const found = {
     code: 'primary-lost',
     certainty: 'confirmed',
@@ -34,7 +35,7 @@ function detectLostPrimary(evaluation: Evaluation): FindingWithoutSeverity | nul
       summary: `This voter names ${address} as the primary of ${group}, which is down, and no failover has replaced it.`,
       cause:
         'The voters watch different servers and cannot agree that the primary is down, no replica qualifies, or only this voter cannot reach the primary.',
-      remedy: `Compare the primary that each voter names. ${rejoinPrimary} If they all name this one, the failover has failed. ${FAILED_FAILOVER_REMEDY}`,
+      remedy: `${remedy} If they all name this one, the failover has failed. ${OUTAGE_REMEDIES['no-primary']}`,
     };
   const peers = formatNameList(betterPeers.map(createNameShortener(evaluation.members)));
   return {
@@ -43,7 +44,7 @@ function detectLostPrimary(evaluation: Evaluation): FindingWithoutSeverity | nul
     summary: `This voter sends clients to ${address} as the primary of ${group}, ${state === 'lost' ? 'which it cannot reach' : 'which most voters do not name'}. These voters name a working primary: ${peers}.`,
     cause:
       'The pod started with the address of a former primary, or it cannot reach the current one or log in to it. It would not help to fail the real primary over.',
-    remedy: `Compare the primary that each voter names. ${rejoinPrimary} If they name the same one, check this pod's network path and password for it.`,
+    remedy: `${remedy} If they name the same one, check this pod's network path and password for it.`,
   };
 }
 
@@ -74,7 +75,6 @@ function detectShardWithoutPrimary(evaluation: Evaluation): FindingWithoutSeveri
     evidence: names.map((name) => `${name}: its server reports that it is not serving`),
     cause:
       'A script blocks the primary, it is loading its data, or it rejects all queries because another shard is down.',
-    remedy:
-      "Read the reason in that member's own report, and resolve it there. Do not restart a primary whose data is only in memory.",
+    remedy: formatFindingRemedy('shard-without-primary'),
   };
 }

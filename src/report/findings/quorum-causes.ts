@@ -1,4 +1,5 @@
 import { MESH_REDIRECT_PORTS } from '../../links/mesh.ts';
+import { formatFindingRemedy } from '../../model/finding-remedies.ts';
 import { type FindingCode, listFindingCodes } from '../../model/findings.ts';
 import { formatNameList } from '../../model/lists.ts';
 import { MESH_HINT_BY_KIND, MESH_HINTS } from '../../model/mesh-advice.ts';
@@ -408,5 +409,5 @@ function describeHiddenMesh({ sockets, settings }: Evaluation): string {
 }
 
 export function adviseCheckingPeers(evaluation: Evaluation): string {
-  return `Check that the other members are running (kubectl get pod -o wide, kubectl logs) and read their quorum-probe reports. Then check DNS and the network policies for the ${formatFilteredPorts(evaluation)}.`;
+  return formatFindingRemedy('no-quorum', { PEER_PORTS: formatFilteredPorts(evaluation) });
 }

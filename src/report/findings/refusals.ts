@@ -1,17 +1,18 @@
 /** Detects a server that runs, but rejects writes or new connections. */
+
+import { formatFindingRemedy } from '../../model/finding-remedies.ts';
+import { OUTAGE_REMEDIES } from '../../model/outage-reasons.ts';
 import { findRefusal } from '../../model/server-status.ts';
 import type { RefusalCode } from '../../model/write-effects.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { getFreshServerStatus } from '../../quorum/local/server-faults.ts';
 import { formatSentence, formatServerStatus } from '../format.ts';
 import type { CauseAndRemedy, FindingWithoutSeverity } from './finding.ts';
-import { FAILED_FAILOVER_REMEDY } from './primaries.ts';
 
 const LOST_DATA: CauseAndRemedy = {
   cause:
     'Every server with a copy of this data is down, or the data was never assigned to a server. The other data still accepts writes.',
-  remedy:
-    'Bring back the stopped members with their volumes. Do not delete a volume or force an empty copy, unless you accept the loss of that data.',
+  remedy: OUTAGE_REMEDIES['data-unavailable'],
 };
 
 export function detectRejectedWork({
@@ -28,9 +29,7 @@ export function detectRejectedWork({
     evidence: [formatServerStatus(status)],
     cause:
       'The server deliberately rejects requests to protect itself, typically after it reaches a storage or memory limit. This does not affect its vote or its readiness.',
-    remedy:
-      settings.profile.advice.acceptWorkAgain ??
-      "Resolve the reported condition, and then clear any alarm with the system's own tools. A restart usually does not help.",
+    remedy: settings.profile.advice.acceptWorkAgain ?? formatFindingRemedy('server-rejects-work'),
     ...(refusal.code && EXPLANATION_BY_REFUSAL[refusal.code]),
   };
 }
@@ -40,7 +39,7 @@ const EXPLANATION_BY_REFUSAL: Readonly<Partial<Record<RefusalCode, CauseAndRemed
   'primary-down': {
     cause:
       'The primary data server has failed, and no replica has taken over. If this lasts, no replica qualifies, for example because of its priority or because its data is too old.',
-    remedy: FAILED_FAILOVER_REMEDY,
+    remedy: OUTAGE_REMEDIES['no-primary'],
   },
   loading: {
     cause:
@@ -63,7 +62,6 @@ export function detectRejectedConnections({
     evidence: ['repeated requests on a new connection have failed'],
     cause:
       'The server has reached its limit of clients or of open files. Clients that are already connected can still work, so this does not affect readiness.',
-    remedy:
-      'Find the client that holds the connections, and close them or raise the limit. Do not restart the server first, because the clients would connect again.',
+    remedy: formatFindingRemedy('server-rejects-connections'),
   };
 }

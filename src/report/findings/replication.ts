@@ -1,4 +1,5 @@
 import { formatDuration } from '../../model/duration.ts';
+import { formatFindingRemedy } from '../../model/finding-remedies.ts';
 import { formatNameList } from '../../model/lists.ts';
 import { hasConditionLasted, type TrackedConditionKey } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
@@ -37,8 +38,7 @@ export function listStalledCommitSymptoms(evaluation: Evaluation): TrackedCondit
 const STALL_EXPLANATION: CauseAndRemedy = {
   cause:
     'A stalled or full disk blocks the transaction log, or a server thread is hung. If the other members still commit, the fault is in this member. Otherwise it is in the leader or in a majority of the voters.',
-  remedy:
-    'Check disk latency and free space on this member and on the leader, look for fsync warnings in their logs, and take a thread dump. Start any stopped member before you restart the stalled one.',
+  remedy: formatFindingRemedy('commits-stalled'),
   explainedBy: ['mtu-black-hole'],
 };
 
@@ -90,8 +90,7 @@ function detectSyncingMembers(evaluation: Evaluation): FindingWithoutSeverity | 
     evidence: formatPeerConnectionEvidence(evaluation),
     cause:
       'A member that joins must first receive and store the missing transactions or a full snapshot. A large snapshot, a slow network or a slow disk prolongs this.',
-    remedy:
-      "Wait for the sync, and do not restart any member until it has finished. If the sync keeps starting over, read the syncing member's log, check its disk and raise the sync timeout.",
+    remedy: formatFindingRemedy('member-syncing'),
     explainedBy: ['mtu-black-hole'],
   };
 }

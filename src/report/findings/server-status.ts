@@ -1,4 +1,5 @@
 import type { ServerMode } from '../../model/evidence.ts';
+import { formatFindingRemedy } from '../../model/finding-remedies.ts';
 import type { FindingCode } from '../../model/findings.ts';
 import type { Observation } from '../../model/observation.ts';
 import type { ServerStatus } from '../../model/server-status.ts';
@@ -95,8 +96,7 @@ function detectServerNotServing({
     evidence: [formatServerStatus(status)],
     cause:
       "The server's own status shows a problem that its connections do not. It may still be starting, electing a leader or catching up, or it may be sealed or belong to another cluster.",
-    remedy:
-      "If this lasts longer than a startup or an election, read the server's log (kubectl logs, or quorum-probe diagnose) and the runbook section for this system.",
+    remedy: formatFindingRemedy('server-not-serving'),
   };
 }
 
@@ -132,7 +132,7 @@ function detectMarkedDown({ observation }: Evaluation): FindingWithoutSeverity |
     evidence: ['server status: serving, with a shutdown announced to its peers'],
     cause:
       'The server is shutting down, or an operator has disabled its gossip. It stays ready while it can still pass writes on to the others.',
-    remedy: "Enable gossip again with the system's own tools, or restart this member first.",
+    remedy: formatFindingRemedy('marked-down'),
   };
 }
 
@@ -143,7 +143,7 @@ function detectRejectedLogin({ observation, settings }: Evaluation): FindingWith
   const { rejectedLogin } = settings.profile.advice;
   const remedy = status.isLoginRejected
     ? 'Check that the Secret or file of this login has the password of the running server, and that the user may read the status.'
-    : 'Run `inject --pod-login` to use the login of the server container, or provide valid read-only credentials with --server-client-config. `inject --server-client-secret` mounts them from a Secret.';
+    : formatFindingRemedy('server-login-rejected');
   return {
     code: 'server-login-rejected',
     hasReducedSeverity: settings.isStatusOptional === true,
@@ -183,8 +183,7 @@ function detectLostStatus({
     evidence: [formatServerStatus(server.status)],
     cause:
       'The status endpoint worked earlier. The server may now have an internal error, or its TLS settings or certificate may have changed.',
-    remedy:
-      "Check the server's log, and check with the system's own tools that the server works. If its TLS settings have changed, update --server-client-config.",
+    remedy: formatFindingRemedy('server-status-lost'),
   };
 }
 
@@ -214,9 +213,7 @@ function detectUnknownStatus({
       unsupportedRemedy !== undefined
         ? "The cluster's configuration does not support the status request."
         : 'The status endpoint is disabled, uses another port, requires TLS, or returns a response that quorum-probe does not understand.',
-    remedy:
-      unsupportedRemedy ??
-      'Enable the status endpoint, set its port with --server-status-port, or configure TLS with --server-client-config.',
+    remedy: unsupportedRemedy ?? formatFindingRemedy('server-status-unknown'),
   };
 }
 
@@ -230,8 +227,7 @@ function detectUnusedQuorum({ observation }: Evaluation): FindingWithoutSeverity
     evidence: [formatServerStatus(status)],
     cause:
       "The servers do not vote in this configuration, so quorum-probe checks only each server's ports and status.",
-    remedy:
-      'If the servers keep their data in a clustered store, run quorum-probe next to that store.',
+    remedy: formatFindingRemedy('quorum-not-used'),
   };
 }
 
@@ -256,8 +252,7 @@ function detectSrvrDisagreement(evaluation: Evaluation): FindingWithoutSeverity 
     evidence: [`srvr: the server ${claim}`, ...formatSocketEvidence(evaluation.sockets.links)],
     cause:
       'The server is still syncing with its leader, is hung, or serves on ports that quorum-probe does not watch.',
-    remedy:
-      "Check the server's log, latency and outstanding requests for signs of a long sync. If the server uses non-default ports, set --ports.",
+    remedy: formatFindingRemedy('srvr-disagrees'),
   };
 }
 

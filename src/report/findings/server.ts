@@ -1,4 +1,5 @@
 import { formatDuration } from '../../model/duration.ts';
+import { formatFindingRemedy } from '../../model/finding-remedies.ts';
 import { formatNameList } from '../../model/lists.ts';
 import { isPeerPort, type PortSpec } from '../../model/profile.ts';
 import { formatOwner, isLoopback, isWildcard } from '../../model/socket.ts';
@@ -48,7 +49,7 @@ function adviseOnOtherAddresses({ table, sockets }: Evaluation, { ports }: PortS
 }
 
 function adviseCheckingServer(evaluation: Evaluation, spec: PortSpec): string {
-  return `Check the server container's log and restarts (kubectl logs, kubectl describe pod). If it uses other ports, set --ports ${spec.role}=PORT.${adviseOnOtherAddresses(evaluation, spec)}`;
+  return `${formatFindingRemedy('client-port-closed', { ROLE: spec.role })}${adviseOnOtherAddresses(evaluation, spec)}`;
 }
 
 /** Detects a server that has none of its required ports open. */
@@ -118,7 +119,7 @@ function detectClosedPeerPorts(evaluation: Evaluation): FindingWithoutSeverity[]
       summary: `This server is not listening on its ${port}, so other members cannot connect to it.`,
       evidence: formatListeners(evaluation),
       cause: spec.closedWhile === undefined ? cause : `${spec.closedWhile} Otherwise: ${cause}`,
-      remedy: `${mayBeAlone ? 'If this server is meant to run alone, set --ensemble-size 1. ' : ''}Check that the configuration lists every member (${settings.profile.advice.memberList}), and look for a failed bind in the server's log. If it uses another port, set --ports ${spec.role}=PORT.${adviseOnOtherAddresses(evaluation, spec)}`,
+      remedy: `${mayBeAlone ? 'If this server is meant to run alone, set --ensemble-size 1. ' : ''}${formatFindingRemedy('peer-port-closed', { SETTING: settings.profile.advice.memberList, ROLE: spec.role })}${adviseOnOtherAddresses(evaluation, spec)}`,
     };
     const risk = `This member is still in the quorum, but it may not rejoin after the next election because its ${port} is closed.`;
     return isIn ? [finding, { ...finding, code: 'quorum-at-risk', summary: risk }] : [finding];
@@ -159,7 +160,7 @@ function detectLoopbackClientPort({
       spec.defaultBind === 'loopback'
         ? `${settings.profile.title} binds this port to loopback by default.`
         : "The server's client address is set to localhost, or to a name that resolves to loopback.",
-    remedy: `Bind the ${spec.title} to the pod address or to all addresses. If a proxy in this pod forwards clients to it on purpose, no action is needed.`,
+    remedy: formatFindingRemedy('client-port-loopback', { PORT_NAME: spec.title }),
   };
 }
 
@@ -183,8 +184,7 @@ function detectMixedOwners({
     evidence: formatSockets([...listeners.flatMap(({ rows }) => rows), ...connected]),
     cause:
       "The server binds its ports as root and then switches users, another container in this pod connects to the members, or another program listens on one of the server's ports.",
-    remedy:
-      "Find the server's uid (kubectl exec POD -c CONTAINER -- id -u) and set --server-uid, with commas between several uids. Move any other program to a different port.",
+    remedy: formatFindingRemedy('mixed-owners'),
   };
 }
 
@@ -204,8 +204,7 @@ function detectForeignSockets({
     evidence: formatSockets(foreign),
     cause:
       'Another process in this pod uses the same ports, such as a client, a script or a debug container.',
-    remedy:
-      'No action is needed if you recognize these sockets. If they belong to the server, list every uid that it runs as in --server-uid.',
+    remedy: formatFindingRemedy('foreign-sockets'),
   };
 }
 
@@ -234,7 +233,6 @@ function detectExpiringCertificate({
     evidence: [`valid from ${notBefore} to ${notAfter}`],
     cause:
       'The certificate was not renewed in time, or the renewed file has not reached this pod. After it expires, existing connections keep working but new connections fail.',
-    remedy:
-      'Renew the certificate now. With cert-manager, kubectl describe certificate shows why the renewal fails. Many servers load a certificate only at startup, so restart them one at a time afterwards (quorum-probe rollout --restart).',
+    remedy: formatFindingRemedy('certificate-expiring'),
   };
 }

@@ -2,6 +2,7 @@
  * Reports the lasting states of the server that hold a stop. Such a state also keeps the ensemble from
  * surviving a crash, so it must be visible before anyone asks to stop a pod.
  */
+import { formatFindingRemedy } from '../../model/finding-remedies.ts';
 import { formatNameList } from '../../model/lists.ts';
 import type { ServerStatus } from '../../model/server-status.ts';
 import {
@@ -64,8 +65,7 @@ function findBrokenReplication({ replication }: ServerStatus): Symptom | null {
     evidence: [`server status: the ${replication.role} ${replication.problem}`],
     cause:
       'A replica is still copying the data, cannot reach its primary, follows a former primary, or has a wrong replication password.',
-    remedy:
-      "Do not restart the primary. Read the log of each replica's data server, and compare the primary that it follows and its replication password with those of the others.",
+    remedy: formatFindingRemedy('replication-broken'),
   };
   return { afterMs: LASTING_MS, finding };
 }
@@ -97,8 +97,7 @@ function findDownMembers({ downPeers = [] }: ServerStatus, evaluation: Evaluatio
     evidence: [`server status: members that are down: ${downPeers.length}`],
     cause:
       'The members have stopped or are cut off. quorum-probe cannot see which members hold the replicas of which data, so it cannot tell whether writes fail.',
-    remedy:
-      "Check the clients' errors, and bring the members back. Restart no other member until then.",
+    remedy: formatFindingRemedy('members-down'),
   };
   return { afterMs: LASTING_MS, finding };
 }
@@ -114,8 +113,7 @@ function findUnsafeStop({ stopRisk, replication, failover }: ServerStatus): Symp
     evidence: [`server status: ${risk}`],
     cause:
       'Another member has failed or is still recovering, or the configuration leaves no spare member.',
-    remedy:
-      'Wait if a recovery is running. Otherwise repair the other members or add one. The hold and rollout do not let this member stop until then.',
+    remedy: formatFindingRemedy('stop-unsafe'),
   };
   return { afterMs: LASTING_STOP_RISK_MS, finding };
 }
@@ -135,8 +133,7 @@ function findIncompleteStatus(status: ServerStatus, { settings }: Evaluation): S
     summary: `quorum-probe can miss failing writes or an unsafe stop, because ${gap}.`,
     evidence: [`server status: ${gap}`],
     cause: 'The login lacks a permission, or the server does not answer the request in time.',
-    remedy:
-      "Give the login the permissions that deploy/PROFILES.md lists for this system. If it has them, read the server's log.",
+    remedy: formatFindingRemedy('server-status-incomplete'),
   };
   return { afterMs: LASTING_MS, finding };
 }

@@ -1,4 +1,5 @@
 /** Detects a leader whose connections contradict its member list. */
+import { formatFindingRemedy } from '../../model/finding-remedies.ts';
 import type { Link } from '../../model/link.ts';
 import { formatNameList } from '../../model/lists.ts';
 import { hasConditionLasted, type TrackedConditionKey } from '../../quorum/conditions.ts';
@@ -52,6 +53,8 @@ export function detectUnlistedFollowers(evaluation: Evaluation): FindingWithoutS
     evidence: formatSocketEvidence(links),
     cause:
       'Unless they are observers, the member list is out of date, for example because the server writes newer versions to another file. The margin and the stop decisions are then wrong.',
-    remedy: `Compare the list with the server's own (${evaluation.settings.profile.advice.memberList}), and correct --members-file, --members or --replicas. With --ask server, quorum-probe reads the list from the server.`,
+    remedy: formatFindingRemedy('unlisted-followers', {
+      SETTING: evaluation.settings.profile.advice.memberList,
+    }),
   };
 }

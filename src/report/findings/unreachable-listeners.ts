@@ -1,4 +1,5 @@
 /** Finds the peer ports that are bound to an address that the other members do not dial. */
+import { formatFindingRemedy } from '../../model/finding-remedies.ts';
 import { isLinkEstablished, type Link, type Listener } from '../../model/link.ts';
 import { formatNameList } from '../../model/lists.ts';
 import { isPeerPort, type PortSpec } from '../../model/profile.ts';
@@ -254,7 +255,9 @@ function explainLoopback(
     cause: isDefault
       ? `${profile.title} listens on loopback by default.`
       : 'The server is bound to localhost, most often because its own host name resolves to a loopback address in the pod.',
-    remedy: `Bind the server to the pod address or to all addresses (${profile.advice.listenEverywhere}).`,
+    remedy: formatFindingRemedy('loopback-only-listener', {
+      SETTING: profile.advice.listenEverywhere,
+    }),
   };
 }
 
@@ -292,7 +295,7 @@ function explainOtherAddress(
     hasReducedSeverity: isInQuorum,
     summary: `The server listens on ${formatNameList(bound)}, but its peers dial ${formatNameList(dialed)}, so they cannot connect to its ${ports}.${impact}`,
     cause: explainBoundAddress(bound, dialed),
-    remedy: `Bind the server to all addresses (${listenEverywhere}), or to the address that its peers dial.${forIPv6}${ifSuspected}`,
+    remedy: `${formatFindingRemedy('listener-address-mismatch', { SETTING: listenEverywhere })}${forIPv6}${ifSuspected}`,
   };
 }
 

@@ -1,4 +1,5 @@
 /** Detects that the node's proxy of Istio's ambient mode is gone or hung. Both look like a network fault. */
+import { formatFindingRemedy } from '../../model/finding-remedies.ts';
 import { AMBIENT_TUNNEL_PORT } from '../../model/mesh-advice.ts';
 import type { Socket } from '../../model/socket.ts';
 import {
@@ -16,9 +17,6 @@ const BYPASSED: TrackedConditionKey = 'finding ztunnel-down bypassed';
 
 /** A real ztunnel left no queue undrained for this long, even during a network partition. */
 const STUCK_MS = 3_000;
-
-export const ZTUNNEL_REMEDY =
-  "Find the ztunnel on this pod's node with kubectl get pods -A -l app=ztunnel -o wide, and read its state and its log. If it does not recover, delete that ztunnel pod. A restart of the member does not help.";
 
 /** Remembers ambient mode until the pod works without it, because a label can take a running pod out of the mesh. */
 export function listZtunnelSymptoms(evaluation: Evaluation): TrackedConditionKey[] {
@@ -55,7 +53,7 @@ function detectHungZtunnel({ sockets, history }: Evaluation): FindingWithoutSeve
     evidence: formatSockets(stuck),
     cause:
       "The ztunnel is hung or gets no CPU time. In Istio's ambient mode, it carries all traffic of this pod.",
-    remedy: ZTUNNEL_REMEDY,
+    remedy: formatFindingRemedy('ztunnel-down'),
   };
 }
 
@@ -76,6 +74,6 @@ function detectMissingZtunnel(evaluation: Evaluation): FindingWithoutSeverity | 
     ],
     cause:
       "The ztunnel has exited, and the pod's connections are still redirected to it. Or the pod has just been taken out of the mesh.",
-    remedy: ZTUNNEL_REMEDY,
+    remedy: formatFindingRemedy('ztunnel-down'),
   };
 }

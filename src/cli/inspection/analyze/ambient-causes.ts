@@ -1,8 +1,9 @@
 /** The faults of Istio's ambient mode, which would otherwise look like faults of the network or the servers. */
+
 import { formatRemedy } from '../../../model/cause-remedies.ts';
+import { formatFindingRemedy } from '../../../model/finding-remedies.ts';
 import { formatNameList } from '../../../model/lists.ts';
 import { AMBIENT_TUNNEL_PORT } from '../../../model/mesh-advice.ts';
-import { ZTUNNEL_REMEDY } from '../../../report/findings/ztunnel.ts';
 import {
   type AnalysisContext,
   createDiagnosedProblem,
@@ -24,7 +25,7 @@ const MISSING_ZTUNNEL: MemberFinding['finding'] = {
   summary: "The ztunnel on this pod's node does not listen in the pod.",
   evidence: [`nothing listens on port ${AMBIENT_TUNNEL_PORT}, although the pod is in ambient mode`],
   cause: 'The ztunnel has exited or has not taken over the pod. It carries all traffic of the pod.',
-  remedy: ZTUNNEL_REMEDY,
+  remedy: formatFindingRemedy('ztunnel-down'),
 };
 
 export function findFailedZtunnels(context: AnalysisContext): DiagnosedProblem[] {

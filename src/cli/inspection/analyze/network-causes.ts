@@ -1,10 +1,11 @@
 import { formatRemedy } from '../../../model/cause-remedies.ts';
+import { formatFindingRemedy } from '../../../model/finding-remedies.ts';
 import {
   describePartition,
   findPartialPartition,
   type PairReachability,
 } from '../../../quorum/ensemble/partition.ts';
-import { explainPartition, PARTITION_REMEDY } from '../../../report/findings/ensemble.ts';
+import { explainPartition } from '../../../report/findings/ensemble.ts';
 import { describeOtherMembers, joinWithAnd } from '../../../util/terminal.ts';
 import {
   type AnalysisContext,
@@ -236,7 +237,7 @@ export function findPartialPartitionCause(
         summary: `${description}.`,
         evidence: own.flatMap(({ evidence }) => evidence),
         cause: explainPartition(partition, profile, hasQuorum),
-        remedy: PARTITION_REMEDY,
+        remedy: formatFindingRemedy('partial-partition'),
       }),
     ],
   };

@@ -2,9 +2,11 @@
  * Finds the obstacles that are known before the first eviction, also in a dry run. `admission-guard.ts`
  * repeats the checks of the new pod before each eviction, and those in `refusals.ts` run before every step.
  */
+
 import { formatPolicyCommand, formatPolicyRemoval } from '../../../model/policy-command.ts';
 import { explainObstacle, findBlockingObstacle } from '../handover/obstacles.ts';
 import type { HandoverObstacle } from '../handover/procedure.ts';
+import { formatRefusalRemedy } from '../refusal-remedies.ts';
 import type { Refusal } from '../refusals.ts';
 import { isAccepted } from '../risks.ts';
 import { isLeftOut, listPodsToReplace, type RolloutPodSelection } from '../selection.ts';
@@ -68,7 +70,7 @@ export function findRejection(preflight: Preflight): Refusal | null {
       `the API server rejects a dry run of its replacement (${admission.reason})`,
       admission.isTemporary
         ? 'Restore the webhook or the controller that the error names. The pod template needs no change.'
-        : `Correct the pod template or the rule that rejects the pod.${describePolicyRemedy(preflight)}`,
+        : `${formatRefusalRemedy('pod-rejected')}${describePolicyRemedy(preflight)}`,
     );
   const shortfalls = findQuotaShortfalls(preflight).filter(({ isCertain }) => isCertain);
   if (shortfalls.length === 0) return null;

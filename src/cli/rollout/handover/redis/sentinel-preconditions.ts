@@ -1,4 +1,5 @@
 /** The conditions under which a failover by Sentinel finishes without harm (https://valkey.io/topics/sentinel). */
+
 import { countSyncedReplicas } from '../../../../collectors/redis/replication.ts';
 import {
   getRedisErrorCode,
@@ -9,6 +10,7 @@ import {
 import { quoteShellArgument } from '../../../../model/shell.ts';
 import { MIN_DOWN_AFTER_MS } from '../../../../profiles/redis-sentinel.ts';
 import { joinWithAnd, sanitizeLine } from '../../../../util/terminal.ts';
+import { formatRefusalRemedy } from '../../refusal-remedies.ts';
 import type { HandoverObstacle } from '../procedure.ts';
 import {
   type Answer,
@@ -291,7 +293,7 @@ async function explainUntestedCommand(link: Link, name: string): Promise<Handove
   return isUnknownCommand(reply)
     ? {
         kind: 'servers',
-        reason: `${name} is disabled or renamed on ${link.pod}, and the sentinels need it to promote that replica; remove its rename-command setting. ${REPLICAS_FIRST}`,
+        reason: `${name} is disabled or renamed on ${link.pod}, and the sentinels need it to promote that replica. ${formatRefusalRemedy('command-renamed')} ${REPLICAS_FIRST}`,
         // No reply shows whether `sentinel rename-command` has told the sentinels the new name.
         risk: 'command-renamed',
       }

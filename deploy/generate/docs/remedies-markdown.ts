@@ -1,0 +1,60 @@
+import { REFUSAL_REMEDIES } from '../../../src/cli/rollout/refusal-remedies.ts';
+import { CAUSE_REMEDIES } from '../../../src/model/cause-remedies.ts';
+import { FINDING_REMEDIES } from '../../../src/model/finding-remedies.ts';
+import { OUTAGE_REMEDIES } from '../../../src/model/outage-reasons.ts';
+import { type RemedyValues, replacePlaceholders } from '../../../src/model/remedy.ts';
+import { PROFILES } from '../../../src/profiles/index.ts';
+import { SYSTEM_OUTAGE_REMEDIES } from '../../../src/profiles/outage-remedies.ts';
+
+/** The remedies that the program prints, by the heading of their entry in the runbook. */
+const REMEDIES: Readonly<Record<string, string>> = {
+  ...OUTAGE_REMEDIES,
+  ...SYSTEM_OUTAGE_REMEDIES,
+  'connections-refused': FINDING_REMEDIES['server-rejects-connections'],
+  ...FINDING_REMEDIES,
+  ...CAUSE_REMEDIES,
+  ...REFUSAL_REMEDIES,
+};
+
+const zookeeperAdvice = PROFILES.get('zookeeper')?.advice;
+
+/** The runbook's wording for the placeholders that a reader could not fill in. */
+const RUNBOOK_VALUES: RemedyValues = {
+  CONNECTION_LIMIT: '`maxClientCnxns`',
+  DISCARD_DATA: `move the data aside (for ZooKeeper, ${zookeeperAdvice?.discardData})`,
+  ENABLE_KEEPALIVE: zookeeperAdvice?.keepalive ?? null,
+  EVICTIONS: 'the number in the message',
+  PEER_PORTS: 'peer ports',
+  PORT_NAME: 'client port',
+  REJOIN_PRIMARY: PROFILES.get('redis-sentinel')?.advice.rejoinPrimary ?? null,
+  STATS_COMMAND: 'the last command below',
+};
+
+function renderRemedy(remedy: string): string {
+  return replacePlaceholders(remedy, RUNBOOK_VALUES)
+    .replace(/deploy\/(\w+\.md)(#[\w-]+)?/g, '[$1]($1$2)')
+    .replace(/(?<=runbook section )Quorum\w+/g, (alert) => `[${alert}](#${alert.toLowerCase()})`);
+}
+
+/** Writes each remedy into the line of its runbook entry that starts with "**Do:**", and keeps all other lines. */
+export function replaceRemedies(runbook: string, remedies = REMEDIES): string {
+  const lines = runbook.split('\n');
+  for (const [code, remedy] of Object.entries(remedies)) {
+    const heading = lines.indexOf(`### ${code}`);
+    const next = lines.findIndex((line, index) => index > heading && /^(?:##|\*\*Do:)/.test(line));
+    if (heading < 0 || !lines[next]?.startsWith('**Do:**'))
+      throw new Error(
+        `RUNBOOK.md needs an entry "### ${code}" with a line that starts with "**Do:**"`,
+      );
+    lines[next] = `**Do:** ${renderRemedy(remedy)}`;
+  }
+  return lines.join('\n');
+}
+
+/** Lists the sentences that the systems' profiles add to the remedy for a rejected login. */
+export function renderLoginAdvice(): string {
+  return [...PROFILES.values()]
+    .filter(({ advice }) => advice.rejectedLogin !== undefined)
+    .map(({ title, advice }) => `- **${title}:** ${advice.rejectedLogin}\n`)
+    .join('');
+}
