@@ -3,6 +3,15 @@
 rule_files:
   - rules.yaml
 evaluation_interval: 15s
+# Without this list, promtool evaluates the groups in a random order, and a result can come one evaluation later.
+group_eval_order:
+  - quorum-probe.replicas
+  - quorum-probe.outage
+  - quorum-probe.ensemble
+  - quorum-probe.member
+  - quorum-probe.probe
+  - quorum-probe.removal
+  - quorum-probe.deprecated
 tests:
   - name: No alert fires for a healthy ensemble whose mesh closes idle election links.
     interval: 15s

@@ -52,8 +52,9 @@ const rules = groups.flatMap((group) => group.rules);
 const alerts = rules.filter((rule) => 'alert' in rule);
 const pages = alerts.filter(({ labels }) => labels.severity === 'critical');
 
-const unitTests = z
+const { tests: unitTests, group_eval_order: evaluationOrder } = z
   .looseObject({
+    group_eval_order: z.array(z.string()),
     tests: z.array(
       z.looseObject({
         name: z.string(),
@@ -67,7 +68,7 @@ const unitTests = z
       }),
     ),
   })
-  .parse(parse(readFileSync(unitTestsFile, 'utf8'))).tests;
+  .parse(parse(readFileSync(unitTestsFile, 'utf8')));
 
 /** Alerts that a unit test expects to fire, or to stay silent. */
 function expected(kind: 'fires' | 'silent', name: RegExp): Set<string> {
@@ -80,6 +81,13 @@ function expected(kind: 'fires' | 'silent', name: RegExp): Set<string> {
       .map(({ alertname }) => alertname),
   );
 }
+
+test('the unit tests fix the order of all groups, so that their results are repeatable', () => {
+  assert.deepEqual(
+    evaluationOrder,
+    groups.map(({ name }) => name),
+  );
+});
 
 test('every alert has a unit test in which it fires, and one in which it does not', () => {
   const names = new Set(alerts.map(({ alert }) => alert));
