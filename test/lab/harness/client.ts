@@ -25,23 +25,25 @@ interface RequestOptions {
   readonly timeoutMs?: number;
 }
 
+export async function sendJson(
+  url: string,
+  { method = 'GET', body, headers, timeoutMs = WRITE_TIMEOUT_MS }: RequestOptions = {},
+) {
+  const response = await fetch(url, {
+    method,
+    body: body === undefined ? null : JSON.stringify(body),
+    headers: { 'content-type': 'application/json', ...headers },
+    // Following a redirect to the leader would bypass the member and any network partition.
+    redirect: 'manual',
+    signal: AbortSignal.timeout(timeoutMs),
+  });
+  return { ok: response.ok, text: await response.text() };
+}
+
 /** Returns a function that sends a JSON request to one port of a member. */
 export function createHttpClient(port: number) {
-  return async (
-    { pod }: Place,
-    path: string,
-    { method = 'GET', body, headers, timeoutMs = WRITE_TIMEOUT_MS }: RequestOptions = {},
-  ) => {
-    const response = await fetch(`http://${pod.address}:${port}${path}`, {
-      method,
-      body: body === undefined ? null : JSON.stringify(body),
-      headers: { 'content-type': 'application/json', ...headers },
-      // Following a redirect to the leader would bypass the member and any network partition.
-      redirect: 'manual',
-      signal: AbortSignal.timeout(timeoutMs),
-    });
-    return { ok: response.ok, text: await response.text() };
-  };
+  return ({ pod }: Place, path: string, options?: RequestOptions) =>
+    sendJson(`http://${pod.address}:${port}${path}`, options);
 }
 
 /** Opens a TCP connection to a member, passes it to `use` and closes it afterwards. */

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import * as z from 'zod';
+import { sendJson } from '../../../lab/harness/client.ts';
 import { PASSWORD, type Servers } from '../servers.ts';
 import type { Client, Lane } from '../writer.ts';
 
@@ -10,14 +11,13 @@ const tokenResponse = z.object({ token: z.string() });
 const rangeResponse = z.object({ kvs: z.array(z.object({ value: z.string() })).default([]) });
 
 async function call(host: string, path: string, body: object, token?: string): Promise<unknown> {
-  const response = await fetch(`http://${host}:2379/v3/${path}`, {
+  const { ok, text } = await sendJson(`http://${host}:2379/v3/${path}`, {
     method: 'POST',
-    body: JSON.stringify(body),
+    body,
     headers: token === undefined ? {} : { authorization: token },
-    signal: AbortSignal.timeout(TIMEOUT_MS),
+    timeoutMs: TIMEOUT_MS,
   });
-  const text = await response.text();
-  assert.ok(response.ok, text);
+  assert.ok(ok, text);
   return JSON.parse(text);
 }
 

@@ -1,12 +1,8 @@
 import assert from 'node:assert/strict';
 import * as z from 'zod';
-import {
-  encodeCommand,
-  getRedisErrorCode,
-  parseReplies,
-  type RedisReply,
-} from '../../../../src/collectors/redis/resp.ts';
+import { getRedisErrorCode, type RedisReply } from '../../../../src/collectors/redis/resp.ts';
 import { type Connection, openConnection } from '../../../../src/collectors/server/connection.ts';
+import { sendCommands } from '../../../lab/systems/redis/commands.ts';
 import { run } from '../../../support/programs.ts';
 import { PASSWORD, type Servers } from '../servers.ts';
 import type { Client, Lane } from '../writer.ts';
@@ -23,13 +19,12 @@ const SHARD_TAGS = ['b', 'c', 'a'];
 const strings = z.array(z.string());
 
 /** Sends a command. An error reply closes the connection and throws. */
-function send(connection: Connection, command: string): Promise<RedisReply> {
-  return connection.request(encodeCommand(command.split(' ')), (received) => {
-    const reply = parseReplies(received, 1)?.[0];
-    const code = getRedisErrorCode(reply);
-    if (code !== null) throw new Error(`${command} failed with ${code}`);
-    return reply;
-  });
+async function send(connection: Connection, command: string): Promise<RedisReply> {
+  const reply = await sendCommands(connection, command);
+  const code = getRedisErrorCode(reply);
+  if (code === null) return reply;
+  connection.close();
+  throw new Error(`${command} failed with ${code}`);
 }
 
 async function logIn(host: string, port: number, timeoutMs = TIMEOUT_MS): Promise<Connection> {

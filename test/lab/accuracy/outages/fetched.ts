@@ -1,10 +1,12 @@
 /** The states of the systems that the lab downloads. */
+
 import assert from 'node:assert/strict';
 import { ADMIN_TIMEOUT_MS } from '../../harness/client.ts';
 import { getMember, type Member } from '../../harness/members.ts';
 import type { Place } from '../../harness/system.ts';
 import { fetchCassandra } from '../../systems/cassandra/cassandra.ts';
-import { CONSISTENCY, createSchema, execute } from '../../systems/cassandra/client.ts';
+import { createSchema, execute } from '../../systems/cassandra/client.ts';
+import { CONSISTENCY } from '../../systems/cassandra/protocol.ts';
 import { request } from '../../systems/elasticsearch/client.ts';
 import { start as startElasticsearch } from '../others/elasticsearch.ts';
 import type { Cluster } from '../others/faults.ts';

@@ -1,15 +1,17 @@
 import assert from 'node:assert/strict';
 import { ADMIN_TIMEOUT_MS, type MemberClient, useConnection } from '../../harness/client.ts';
 import { type Place, waitUntil } from '../../harness/system.ts';
-
-// These constants come from version 4 of Cassandra's native protocol.
-const OPCODES = { startup: 1, query: 7, result: 8 };
-export const CONSISTENCY = { one: 1, quorum: 4 };
-export const HEADER_BYTES = 9;
-export const STARTUP_OPTIONS = Buffer.from('\0\x01\0\x0bCQL_VERSION\0\x053.0.0');
+import {
+  CLIENT_PORT,
+  CONSISTENCY,
+  CqlError,
+  sendQuery,
+  startSession,
+  THREE_REPLICAS,
+} from './protocol.ts';
 
 const SCHEMA = [
-  "CREATE KEYSPACE IF NOT EXISTS k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 3}",
+  `CREATE KEYSPACE IF NOT EXISTS k ${THREE_REPLICAS}`,
   'CREATE TABLE IF NOT EXISTS k.t (a int PRIMARY KEY)',
 ];
 
@@ -33,37 +35,21 @@ export async function createSchema(members: readonly Place[]): Promise<void> {
     await waitUntil(statement, () => execute(first, statement, CONSISTENCY.one, ADMIN_TIMEOUT_MS));
 }
 
+/** Returns false if the server rejects the statement, and throws if the connection fails. */
 export function execute(
   member: Place,
   statement: string,
   consistency: number,
   timeoutMs?: number,
 ): Promise<boolean> {
-  const query = Buffer.concat([prefixLength(Buffer.from(statement)), Buffer.of(0, consistency, 0)]);
   return useConnection(
     member,
-    9042,
+    CLIENT_PORT,
     async (connection) => {
-      await connection.request(encodeFrame(OPCODES.startup, STARTUP_OPTIONS), parseOpcode);
-      return (
-        (await connection.request(encodeFrame(OPCODES.query, query), parseOpcode)) ===
-        OPCODES.result
-      );
+      await startSession(connection);
+      await sendQuery(connection, statement, consistency);
+      return true;
     },
     timeoutMs,
-  );
-}
-
-export function encodeFrame(opcode: number, body: Buffer): Buffer {
-  return Buffer.concat([Buffer.of(4, 0, 0, 0, opcode), prefixLength(body)]);
-}
-
-function prefixLength(bytes: Buffer): Buffer {
-  const length = Buffer.alloc(4);
-  length.writeUInt32BE(bytes.length);
-  return Buffer.concat([length, bytes]);
-}
-
-function parseOpcode(received: Buffer): number | undefined {
-  return received.length < HEADER_BYTES ? undefined : received[4];
+  ).catch((error: unknown) => (error instanceof CqlError ? false : Promise.reject(error)));
 }
