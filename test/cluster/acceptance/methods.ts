@@ -75,6 +75,19 @@ export async function installWithPrintedCommands(deployment: Deployment): Promis
   return `${summary}, commands: ${attempts.length}`;
 }
 
+/** Runs the manual's command that restarts Redis, and confirms its plan. */
+export async function restartAsPrinted(deployment: Deployment): Promise<string> {
+  const [printed = ''] = readCommandBlocks('deploy/OPERATIONS.md', 'Redis masters').flat();
+  const command = printed.replace('NAMESPACE', deployment.namespace).replace('NAME', NAME);
+  const { outcome, lost, summary } = await measure(deployment, () =>
+    deployment.shell.attempt(command, 'y\n'),
+  );
+  assert.equal(lost, 0, summary);
+  assert.equal(outcome.code, 0, outcome.output);
+  assert.deepEqual(outcome.output.match(/(?<=Evicted )\S+/g)?.sort(), deployment.pods);
+  return summary;
+}
+
 async function measure<Outcome>(
   deployment: Deployment,
   operate: () => Promise<Outcome>,

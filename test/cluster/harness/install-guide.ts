@@ -49,6 +49,17 @@ export async function openGuide(namespace: string): Promise<GuideReader> {
   };
 }
 
+export function listPodFields(user: GuideReader, path: string): Promise<string> {
+  return user.run(`kubectl get pods zookeeper-{0,1,2} -o jsonpath='{.items[*]${path}}'`);
+}
+
+export async function expectNoSidecar(user: GuideReader): Promise<void> {
+  assert.equal(
+    await listPodFields(user, '.spec.containers[*].name'),
+    'zookeeper zookeeper zookeeper',
+  );
+}
+
 function fillPlaceholders(commands: string): string {
   return commands.replaceAll('RELEASE', RELEASE).replace(/(?<=--image[= ])\S+/g, IMAGES.probe);
 }

@@ -6,6 +6,7 @@ import {
   installWithoutLogin,
   installWithPrintedCommands,
   measureRollingUpdate,
+  restartAsPrinted,
 } from '../acceptance/methods.ts';
 import { SETUPS } from '../acceptance/setups.ts';
 import { clusterCase } from '../harness/case.ts';
@@ -21,6 +22,7 @@ const METHODS = [
     title: 'the command that rollout prints loses no write',
     run: installWithPrintedCommands,
   },
+  { name: 'restart', title: "the manual's restart loses no write", run: restartAsPrinted },
 ] as const;
 
 /** Returns the items that an environment variable lists, or all of them if it is not set. */
@@ -47,7 +49,7 @@ for (const setup of select(SETUPS, 'QUORUM_CLUSTER_SETUPS')) {
     });
 
     for (const { name, title, run } of select(METHODS, 'QUORUM_CLUSTER_METHODS')) {
-      if (name === 'printed-command' && !setup.printsFailover) continue;
+      if ((name === 'printed-command' || name === 'restart') && !setup.printsFailover) continue;
       const isQuick = setup.name === 'redis-cluster-in-memory' && name === 'failover';
       clusterCase(isQuick ? 'quick' : 'whole', `${setup.name}: ${title}`, async () => {
         namespace ??= await makeNamespace(setup.name, 'privileged');
