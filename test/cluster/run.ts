@@ -2,13 +2,17 @@
  * Runs the tests on a real Kubernetes and prints a table of their measurements. Positional
  * arguments select test files by a part of their name. `--provider` is `node` (Linux namespaces on
  * this machine), `kind`, or `none` (the kubeconfig's cluster). `--quick` runs only the cases that
- * CI runs, and `--shard=I/N` only the Ith of N equal shares of the files.
+ * CI runs, and `--shard=I/N` only the Ith of N equal shares of the files. `--at-once=N` runs
+ * up to N of the files that can share a cluster side by side.
  */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { createInterface } from 'node:readline';
 import { fetchTools } from '../deploy/tools.ts';
+import { runInLanes } from '../runner/lanes.ts';
 import { waitForExit } from '../support/programs.ts';
 import type { CaseResult } from './harness/case.ts';
 import { createProvider, type Extra, PROVIDERS, type Provider } from './harness/providers.ts';
@@ -16,11 +20,14 @@ import {
   groupFilesByCluster,
   listExtras,
   SCENARIOS,
+  SIDE_BY_SIDE,
   STORY,
   selectClusterFiles,
 } from './selection.ts';
 
 const { options, wanted, files: selected } = selectClusterFiles(process.argv.slice(2));
+/** A full run produces the published write gaps, which other tests on the node would lengthen. */
+const atOnce = Number(options['at-once'] ?? (options.quick ? 3 : 1));
 
 async function main(): Promise<number> {
   const name = PROVIDERS.find((known) => known === options.provider);
@@ -60,13 +67,13 @@ async function main(): Promise<number> {
   return 1;
 }
 
-let running: ChildProcess | null = null;
+const children = new Set<ChildProcess>();
 let interrupted = false;
 // On Ctrl-C the runner keeps going until the tests and the provider have cleaned up.
 for (const signal of ['SIGINT', 'SIGTERM'] as const) {
   process.on(signal, () => {
     interrupted = true;
-    running?.kill(signal);
+    for (const child of children) child.kill(signal);
   });
 }
 
@@ -82,8 +89,13 @@ async function withCluster(
     // The tools are downloaded first, because the node has no access to a registry.
     fetchTools();
     await provider.up(extras);
-    const failed: string[] = [];
-    for (const file of files) if (!(await runFile(provider, file, results))) failed.push(file);
+    const run = (file: string) => runFile(provider, file, results);
+    const together = files.filter((file) => SIDE_BY_SIDE.includes(file));
+    const alone = files.filter((file) => !together.includes(file));
+    const failed = [
+      ...(await runInLanes(together, atOnce, run)),
+      ...(await runInLanes(alone, 1, run)),
+    ].flatMap(([file, hasPassed]) => (hasPassed ? [] : [file]));
     const minutes = ((performance.now() - started) / 60_000).toFixed(1);
     console.log(`\n${formatResults(results)}\n\nin all ${minutes} minutes`);
     if (failed.length > 0) console.log(`failed: ${failed.join(', ')}`);
@@ -104,8 +116,8 @@ async function runFile(
   const [program = '', ...args] = [...within, process.execPath, '--import', 'tsx', ...runner];
   if (interrupted) return false;
   console.log(`\n== ${file}`);
-  running = spawn(program, args, {
-    stdio: ['ignore', 'inherit', 'inherit'],
+  const child = spawn(program, args, {
+    stdio: ['ignore', 'pipe', 'pipe'],
     env: {
       ...process.env,
       QUORUM_CLUSTER_RESULTS: results,
@@ -113,7 +125,13 @@ async function runFile(
       QUORUM_CLUSTER_QUICK: options.quick ? '1' : '0',
     },
   });
-  return (await waitForExit(running)) === 0;
+  children.add(child);
+  const prefix = file.replace('.test.ts', '');
+  for (const input of [child.stdout, child.stderr])
+    createInterface({ input }).on('line', (line) => console.log(`${prefix} | ${line}`));
+  const code = await waitForExit(child);
+  children.delete(child);
+  return code === 0;
 }
 
 /** Formats the results as a Markdown table. */

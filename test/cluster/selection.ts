@@ -6,14 +6,20 @@ import type { Extra } from './harness/providers.ts';
 
 export const SCENARIOS = join(import.meta.dirname, 'scenarios');
 
-/** The files that contain the quick cases. */
-const QUICK = [
+/**
+ * These files can share a cluster, because their faults, policies and mesh settings affect only their own
+ * namespaces. The longest come first. `gate` and `recipes` mostly wait, so they take turns beside two busy files.
+ */
+export const SIDE_BY_SIDE: readonly string[] = [
   'story.test.ts',
-  'gate.test.ts',
   'guide.test.ts',
+  'gate.test.ts',
+  'recipes.test.ts',
   'rollout-job.test.ts',
-  'acceptance.test.ts',
 ];
+
+/** The files that contain the quick cases. The acceptance case runs alone, because it allows no write gap of a second. */
+const QUICK = [...SIDE_BY_SIDE, 'acceptance.test.ts'];
 
 /** This file runs behind a stand-in proxy if Istio's source is unavailable. */
 export const STORY = 'story.test.ts';
@@ -64,6 +70,7 @@ export function selectClusterFiles(args: readonly string[]) {
     args: [...args],
     allowPositionals: true,
     options: {
+      'at-once': { type: 'string' },
       provider: { type: 'string', default: 'node' },
       quick: { type: 'boolean', default: false },
       shard: { type: 'string', default: '1/1' },

@@ -9,10 +9,12 @@
  *   --soak-seconds=N  set the duration of the soak tests
  *   --both-sources    run a netlink agent and a /proc agent on each member, and compare them
  */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { runInLanes } from '../runner/lanes.ts';
 import { type FileResult, retryMissedDeadlines } from '../runner/retries.ts';
 import { waitForExit } from '../support/programs.ts';
 import { formatOutcomes, readResults } from './harness/results.ts';
@@ -31,6 +33,9 @@ const sideBySide = Number(options['at-once'] ?? (options['both-sources'] ? '1' :
 
 /** These files run alone because they share downloads, use the whole machine or inspect leftovers. */
 const ALONE = /^workspace\.|\.(?:fetched|long)\./;
+
+/** These files take the longest. They start first, so that the lanes end at about the same time. */
+const LONGEST = /^(?:accuracy|alerts|bootstrap|mesh|plain|rabbitmq|rolling|variants)\.test/;
 
 const RESULT_REPORTER = new URL('../runner/result-reporter.ts', import.meta.url).href;
 
@@ -54,22 +59,6 @@ function extractFailureReport(printed: string): string {
   const start = lines.findIndex((line) => line.includes('failing tests:'));
   const report = start < 0 ? lines.slice(-MAX_FAILURE_REPORT_LINES) : lines.slice(start);
   return report.slice(0, MAX_FAILURE_REPORT_LINES).join('\n');
-}
-
-/** Runs the files, `atOnce` at a time, and returns the result of each. */
-async function runFiles(
-  names: readonly string[],
-  atOnce: number,
-): Promise<Map<string, FileResult>> {
-  const waiting = [...names];
-  const finished = new Map<string, FileResult>();
-  const lane = async (): Promise<void> => {
-    for (let name = waiting.shift(); name !== undefined; name = waiting.shift()) {
-      finished.set(name, await runFile(name));
-    }
-  };
-  await Promise.all(Array.from({ length: atOnce }, lane));
-  return finished;
 }
 
 async function runFile(name: string): Promise<FileResult> {
@@ -111,12 +100,14 @@ async function runFile(name: string): Promise<FileResult> {
   return result === 'late' && !interrupted ? 'late' : 'failed';
 }
 
-const together = files.filter((name) => !ALONE.test(name));
+const together = files
+  .filter((name) => !ALONE.test(name))
+  .sort((a, b) => Number(LONGEST.test(b)) - Number(LONGEST.test(a)));
 const alone = files.filter((name) => ALONE.test(name));
 const failed: string[] = [];
 for (const [name, result] of [
-  ...(await runFiles(together, sideBySide)),
-  ...(await runFiles(alone, 1)),
+  ...(await runInLanes(together, sideBySide, runFile)),
+  ...(await runInLanes(alone, 1, runFile)),
 ]) {
   const rerun = () => runFile(name);
   if (!(await retryMissedDeadlines(`lab/scenarios/${name}`, result, rerun))) failed.push(name);

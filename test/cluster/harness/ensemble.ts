@@ -80,6 +80,13 @@ export async function getPod(namespace: string, pod: string): Promise<Pod> {
   return JSON.parse(await runKubectl(namespace, ['get', 'pod', pod, '--output=json']));
 }
 
+/** Reads a pod without starting kubectl, which would keep a core busy in a polling loop. */
+async function fetchPod({ api, namespace }: Ensemble, pod: string): Promise<Pod> {
+  const { status, body } = await api.get(`/api/v1/namespaces/${namespace}/pods/${pod}`);
+  if (status !== 200) throw new Error(`cannot read ${pod}: ${body.slice(0, 200)}`);
+  return JSON.parse(body);
+}
+
 /**
  * Returns the statuses of the containers and of the init containers, which include native sidecars.
  */
@@ -106,7 +113,7 @@ export async function waitUntilHealthy(
       const states = await Promise.all(
         pods.map(async (name) => {
           const [pod, report] = await Promise.all([
-            getPod(namespace, name),
+            fetchPod(ensemble, name),
             fetchReport(ensemble, name),
           ]);
           return { name, pod, report };

@@ -7,6 +7,8 @@ state=$cache/state
 # because that is the last release whose kubelet runs with cgroup v1.
 kubernetes=${QUORUM_CLUSTER_KUBERNETES:-1.34}
 programs=$cache/kubernetes-$kubernetes:$cache/kubernetes-1.34:$cache/bin
+# The tests are short of CPU time rather than memory, so Go's compiler, kubectl and the node collect garbage less often.
+export GOGC=400
 node=qp-node
 node_ip=172.30.0.2
 # With QUORUM_CLUSTER_DUAL_STACK=1, the node, its pods and its Services also get IPv6 addresses. IPv4 stays the primary family.
