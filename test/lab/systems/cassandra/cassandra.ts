@@ -32,8 +32,6 @@ export const MODULES = [
   ...EXPORTED.map((name) => `--add-exports=${name}=ALL-UNNAMED`),
   ...OPENED.map((name) => `--add-opens=${name}=ALL-UNNAMED`),
 ];
-/** With fixed tokens, the nodes can start simultaneously. */
-const TOKENS = ['-6148914691236517205', '0', '6148914691236517205'];
 
 interface Cassandra extends System {
   /** Runs `nodetool` next to a node, and throws if it fails. */
@@ -103,6 +101,11 @@ function startCassandra({ directory, pod }: Place, classPath: string): RunningPr
   ]);
 }
 
+/** Spreads the nodes evenly over the ring of 64-bit tokens. With fixed tokens, the nodes can start simultaneously. */
+function computeToken(index: number, nodes: number): bigint {
+  return (BigInt(2 * index + 1 - nodes) * 2n ** 63n) / BigInt(nodes);
+}
+
 export function writeConfig(
   { directory, pod, fabric }: Place,
   clusterName = 'lab',
@@ -114,7 +117,7 @@ export function writeConfig(
     'partitioner: org.apache.cassandra.dht.Murmur3Partitioner',
     'endpoint_snitch: SimpleSnitch',
     'num_tokens: 1',
-    `initial_token: ${TOKENS[pod.index]}`,
+    `initial_token: ${computeToken(pod.index, fabric.pods.length)}`,
     'auto_bootstrap: false',
     'commitlog_sync: periodic',
     'commitlog_sync_period: 10000ms',
