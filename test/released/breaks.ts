@@ -15,22 +15,37 @@ const intendedBreak = z.strictObject({
   why: z.string(),
   /** The upgrade step for users. */
   do: z.string(),
+  /** True if an installation to which the note applies must take the step, or it fails, restarts or alerts wrongly. */
+  isRequired: z.boolean().default(false),
   /** The affected paths in the release records, or prefixes of them. */
   gone: z.array(z.string().startsWith('/')),
   /** The last version without the change. It selects the section of the changelog. `earlier-builds` precede e5a6a741. */
   after: z.string().default('0.1.0'),
 });
 
-export function readIntendedBreaks(): readonly z.infer<typeof intendedBreak>[] {
+type IntendedBreak = z.infer<typeof intendedBreak>;
+
+export function readIntendedBreaks(): readonly IntendedBreak[] {
   const file = new URL('breaks.yaml', import.meta.url);
   return z.array(intendedBreak).parse(parse(readFileSync(file, 'utf8')));
 }
 
 /** Renders the changelog's notes for an upgrade from `version`. The reasons are for reviewers, and stay in breaks.yaml. */
 export function renderUpgradeNotes(version: string): string {
+  const notes = readIntendedBreaks().filter(({ after }) => after === version);
+  const sections = {
+    'Required steps': notes.filter(({ isRequired }) => isRequired),
+    'Corrected and changed results': notes.filter(({ isRequired }) => !isRequired),
+  };
+  return Object.entries(sections)
+    .filter(([, section]) => section.length > 0)
+    .map(([heading, section]) => `#### ${heading}\n\n${renderList(section)}`)
+    .join('\n');
+}
+
+function renderList(notes: readonly IntendedBreak[]): string {
   const lines = new RegExp(`.{1,${LINE}}(?: |$)`, 'g');
-  return readIntendedBreaks()
-    .filter(({ after }) => after === version)
+  return notes
     .map((one) => [`**${one.what}**`, one.do].join(' '))
     .map((note) => note.match(lines) ?? [])
     .map((text) => `- ${text.map((line) => line.trimEnd()).join('\n  ')}\n`)

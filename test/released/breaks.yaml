@@ -1,15 +1,18 @@
 # Incompatible changes. `gone` lists the affected paths in the release records in this folder.
 # `npm run docs` copies the list into CHANGELOG.md, whose "Upgrading" sections after 0.4.0 may contain nothing else.
 # An entry for those sections needs `wasWrong`, which says why the old result was wrong, or `changesResult: false`.
+# `isRequired: true` lists a note under "Required steps", before the corrected results.
 - what: A reload no longer removes passwords, credentials or TLS settings.
   why: An empty or half-written file had the same effect.
   do: Restart the sidecar after you remove them from a web or client configuration, or after you lower `min_version`.
+  isRequired: true
   gone: []
 - what: The `startupProbe` is a TCP probe instead of an HTTP probe.
   why: A TCP probe also succeeds with TLS.
   do: >-
     If your overlay patches `startupProbe.httpGet`, for example with `scheme: HTTPS`, remove that patch. Otherwise the probe has
     two handlers, and Kubernetes rejects the pod.
+  isRequired: true
   gone: []
 - what: "`diagnose --log` exits with 2 instead of 1 if the log shows only that ZooKeeper runs in standalone mode."
   why: A single server can be intended, so the result is `UNKNOWN` instead of `NOT HEALTHY`.
@@ -18,6 +21,7 @@
 - what: The gate, the hold component and the examples now set `--ask server` instead of `--ask srvr`.
   why: The value `server` includes `srvr`, and also queries the other supported systems. The value `srvr` still works.
   do: Update the image together with these manifests, because earlier images reject the new value.
+  isRequired: true
   gone:
     - /manifests/components/hold/QUORUM_PROBE_ASK
     - /manifests/examples/zookeeper-istio/QUORUM_PROBE_ASK
@@ -30,6 +34,7 @@
 - what: "`inject --gate` always gives a Parallel StatefulSet `OnDelete` instead of a partition."
   why: A later apply could reset the partition without notice.
   do: Replace pods with `quorum-probe rollout`. In a Helm post-renderer, confirm the change with `--on-delete`.
+  isRequired: true
   gone: []
   after: earlier-builds
 - what: The gate no longer sets `podManagementPolicy`.
@@ -42,6 +47,7 @@
     --cascade=orphan`, then apply the new manifest. Or keep `podManagementPolicy: Parallel` in your own manifest, with
     `updateStrategy: {type: OnDelete}`, and replace pods with `quorum-probe rollout`. [Both, step by
     step](deploy/OPERATIONS.md#moving-to-orderedready).
+  isRequired: true
   gone:
     - /manifests/components/gate/podManagementPolicy
     - /manifests/components/native-sidecar-gate/podManagementPolicy
@@ -53,6 +59,7 @@
 - what: The default Helm values no longer enable the gate.
   why: The gate can block a rollout, so it is opt-in.
   do: To keep the gate, use `deploy/helm/zookeeper-gate-values.yaml` instead of `zookeeper-values.yaml`.
+  isRequired: true
   gone:
     - /manifests/helm/zookeeper-values.yaml/QUORUM_PROBE_ASK
     - /manifests/helm/zookeeper-values.yaml/probe /readyz
@@ -64,6 +71,7 @@
   do: >-
     If a NetworkPolicy restricts the members' traffic, allow port 4888 between them. Without it the gate works
     as before, with `QUORUM_PROBE_ASK: srvr`.
+  isRequired: true
   gone:
     - /manifests/components/gate/QUORUM_PROBE_ASK
     - /manifests/components/native-sidecar-gate/QUORUM_PROBE_ASK
@@ -78,6 +86,7 @@
 - what: The log's `level` is a name, such as `warn`, instead of a number.
   why: Log collectors filter by level names.
   do: Replace a filter such as `level >= 40` with one that matches `warn` and `error`.
+  isRequired: true
   gone:
     - /log/watching/level
     - /log/transition/level
@@ -100,6 +109,7 @@
   do: >-
     To keep mTLS and AuthorizationPolicies on that port, declare it in the headless Service and include the Service in the input of
     `inject`. See [In an Istio mesh](deploy/RECIPES.md#in-an-istio-mesh).
+  isRequired: true
   gone: []
   after: 0.2.0
 - what: A YAML configuration file with CR line endings now takes effect.
@@ -107,6 +117,7 @@
   do: >-
     If your `--web-config` has such line endings, give Prometheus and `--peer-client-config` the matching credentials before you
     upgrade.
+  isRequired: true
   gone: []
   after: 0.2.0
 - what: "`rollout` needs more evidence before it evicts a working member."
@@ -122,6 +133,7 @@
   do: >-
     If clients connect through such a Service, give them a separate Service, because they would also reach unready pods. See
     [Services and the gate](deploy/REFERENCE.md#services-and-the-gate).
+  isRequired: true
   gone: []
   after: 0.2.0
 - what: "`inject --gate` exits with 2 if the governing Service is not headless, or if it cannot safely make a Service publish unready pods."
@@ -136,16 +148,19 @@
 - what: "`deploy/helm/zookeeper-values.yaml` sets `updateStrategy: OnDelete`."
   why: The chart's defaults are Parallel and RollingUpdate, with which an update can lose the quorum.
   do: Run `quorum-probe rollout` after each `helm upgrade`. A stored copy of the earlier file works as before.
+  isRequired: true
   gone: []
   after: 0.2.0
 - what: "`deploy/helm/zookeeper-gate-values.yaml` sets `customReadinessProbe`."
   why: The server's container now follows the quorum too.
   do: If your values have a `customReadinessProbe`, remove one of the two, because Helm merges them.
+  isRequired: true
   gone: []
   after: 0.2.0
 - what: The rollout image has kubectl 1.36 instead of 1.34.
   why: kubectl 1.34 does not support Kubernetes 1.36 and 1.37.
   do: For Kubernetes 1.34 or older, build the image with `--build-arg KUBECTL_IMAGE=registry.k8s.io/kubectl:TAG`.
+  isRequired: true
   gone: []
   after: 0.2.0
 - what: Installations that only monitor set `QUORUM_PROBE_ALSO_ASK=envoy` instead of `QUORUM_PROBE_ASK=envoy`.
@@ -153,6 +168,7 @@
   why: The new variable adds `envoy` to your list, also if you have moved that list into `QUORUM_PROBE_ASK`.
   do: >-
     If you copied a values file from 0.4.0 and have an `ask` list in a file or in `envFrom`, copy the current file again.
+  isRequired: true
   gone:
     - /manifests/components/observe/QUORUM_PROBE_ASK
     - /manifests/components/native-sidecar/QUORUM_PROBE_ASK
@@ -179,6 +195,7 @@
   do: >-
     Add `--failover` and a login, also in the Job. If you know that the masters keep their data, add `--accept-risk primary-not-moved`,
     which `data-copy-missing` no longer implies.
+  isRequired: true
   gone: []
   after: 0.4.0
 - what: The check `data-copy` passes only if a second copy was seen.
@@ -193,6 +210,7 @@
   wasWrong: A restarted server counted as a voter before it had a vote, so a rollout could leave one voter.
   why: "`--may-stop` now exits with 1, and `rollout` warns and waits 30 s before each eviction."
   do: With ACLs, give the sidecar and `rollout` a token with `operator:read`.
+  isRequired: true
   gone: []
   after: 0.4.0
 - what: In a mesh, a stop also waits if a remaining member's proxy has settings that are not known to work.
@@ -261,6 +279,7 @@
   changesResult: false
   why: They reject its new fields. This release opens the folders of all earlier ones.
   do: Upgrade the CLI of everyone who reads saved folders.
+  isRequired: true
   gone: []
   after: 0.4.0
 - what: "`rollout` waits if ZooKeeper allows `mntr`, but the digest check gives no usable result while clients write."
@@ -279,6 +298,7 @@
   wasWrong: Several outages raised only warnings, QuorumLost could resolve during an outage, and a hung former leader paged as a split brain.
   why: One outage is now one page.
   do: Copy `inhibit_rules` from `deploy/prometheus/alertmanager.yaml` again. If you copied a keep list, add `quorum_probe_writes_blocked` to it.
+  isRequired: true
   gone: []
   after: 0.5.0
 - what: Elasticsearch and OpenSearch are `degraded`, and page, at the flood-stage watermark or if the whole cluster is read-only.
@@ -305,6 +325,7 @@
   do: >-
     Allow for requests of 200m and 128Mi in a Guaranteed pod. If you pin an earlier image only by its digest or by a tag of your
     own, state its release with `--image-release`, or the changed template starts a rolling update. In a pod without a seccomp profile, the sidecar no longer has `RuntimeDefault`.
+  isRequired: true
   gone: []
   after: 0.5.0
 - what: The components and values files that only monitor pass `envoy` in `SIDECAR_DEFAULT_ASK`, which earlier images ignore.
@@ -313,6 +334,7 @@
   do: >-
     Take the files from your image's release, and expect a changed pod template. If your merge patch gives `QUORUM_PROBE_ASK` a `valueFrom`, add `value: null` to it.
     If your JSON patch appends that variable, use such a merge patch instead.
+  isRequired: true
   gone:
     - /manifests/components/observe/QUORUM_PROBE_ALSO_ASK
     - /manifests/components/native-sidecar/QUORUM_PROBE_ALSO_ASK
@@ -325,6 +347,7 @@
   wasWrong: They moved the sidecar to the front, where Vault's injector took its empty volume for the service account token.
   why: The new order changes the pod template.
   do: If a JSON patch of yours addresses a container by its index, it now changes the other container. Replace it with a merge patch that names the container.
+  isRequired: true
   gone: []
   after: 0.5.0
 - what: "`inject` treats the StatefulSets of one Elasticsearch, OpenSearchCluster, RedisCluster or ValkeyCluster resource as one ensemble, and skips ECK's data nodes."
@@ -337,6 +360,7 @@
   wasWrong: Those servers counted as open, so their status was not read.
   why: The sidecar now mounts their login, `rollout --pod-login` reads its Secret, and the gate of a Redis Cluster with replicas requires it.
   do: Expect a changed pod template, and give `rollout` the RBAC permission to get that Secret.
+  isRequired: true
   gone: []
   after: 0.5.0
 - what: "`diagnose` exits with 1 for a replica under Sentinel that is not in sync, an open hash slot, and a policy whose Secret no longer works."
@@ -349,6 +373,7 @@
   wasWrong: The ensemble counted as healthy, although the next restart or election could stop all writes.
   why: Both commands now always read the AuthorizationPolicies and NetworkPolicies in that mode. Without the RBAC permission, they say so and continue.
   do: Correct the policy, and add the two rules for ambient mode from `deploy/rollout-job` to your Job's Role.
+  isRequired: true
   gone: []
   after: 0.5.0
 - what: "`rollout` refuses before the first eviction if a Redis failover could not finish without harm, and its printed command has the same checks."
@@ -373,18 +398,21 @@
   wasWrong: One external label disabled QuorumWritesFailing, elections paged on vmalert, and installing the sidecar could page.
   why: The sidecars now keep the time, and the rules only combine the members.
   do: Upgrade the sidecars before the rules. For an older ruler, set `rules.keepFiringFor=false`, or run `npm run rules -- --no-keep-firing-for`. If your notifications show only `description`, add the annotation `details`, which now lists the members.
+  isRequired: true
   gone: []
   after: 0.6.0
 - what: No page inhibits QuorumLost, QuorumWritesFailing, QuorumTwoLeaders or QuorumMarginZero any more, and QuorumNoLeader waits for two minutes.
   wasWrong: A silence for QuorumWritesFailing also suppressed QuorumLost, and QuorumLost hid a split brain.
   why: Alertmanager inhibits even if the source is silenced.
   do: Copy the inhibit rules from `deploy/prometheus/alertmanager.yaml` again, and group the alerts by ensemble as its route does.
+  isRequired: true
   gone: []
   after: 0.6.0
 - what: Alerts and dashboards have no runbook link unless you set one.
   wasWrong: The default link pointed to example.com.
   why: Each alert now gives the `quorum-probe explain` command that prints its remedy.
   do: To get links, set `rules.runbookUrl`, or generate the files with `--runbook-url`.
+  isRequired: true
   gone: [/chart/rules/runbookUrl]
   after: 0.6.0
 - what: The dashboards' availability counts only the time that was observed.
@@ -421,6 +449,7 @@
   wasWrong: No release has such a tag, so `inject` refused options that the image supports, or wrote the variables of another release.
   why: Any other tag is the user's own.
   do: With a digest or a tag of your own, add `--image-release` with the image's release. Otherwise the template can change, which starts a rolling update.
+  isRequired: true
   gone: []
   after: 0.6.0
 - what: In Istio's ambient mode, `diagnose` and `rollout` only warn about a policy whose effect is uncertain, but they now also check Redis's replication port and the pods of the current template.
@@ -439,6 +468,7 @@
   wasWrong: That pod could never start.
   why: Only a sidecar of 0.7.0 waits for the file.
   do: Use the current image.
+  isRequired: true
   gone: []
   after: 0.6.0
 - what: "`inject` adds the sidecar to a Redis container with `SERVER_MODE=sentinel` or `SETUP_MODE=sentinel`, as Opstree's operator creates it."
@@ -451,5 +481,25 @@
   wasWrong: Such a probe passes without a quorum, so it is no gate.
   why: Only a probe that follows the quorum counts as the gate.
   do: Expect the exit code 0 for such a StatefulSet if it is healthy.
+  gone: []
+  after: 0.6.0
+- what: Independent servers that share one `ensemble` label fire QuorumTwoLeaders.
+  wasWrong: Standalone servers that should have been one ensemble did not page.
+  why: A real split brain can look the same.
+  do: Give each independent server its own label `quorum-probe-ensemble`, or upgrade to 0.8.0 and set `--ensemble-size 1`.
+  isRequired: true
+  gone: []
+  after: 0.6.0
+- what: The rules have other groups and positions, and QuorumLost and QuorumWritesFailing each have three rules in the group `quorum-probe.outage`.
+  changesResult: false
+  why: The paging rules need their own evaluation interval.
+  do: If you patch the PrometheusRule by position, look up each path again. Later releases keep the positions of 0.7.0, and append new rules.
+  isRequired: true
+  gone: []
+  after: 0.6.0
+- what: "`serve` waits for a `--members-file` that does not exist, instead of exiting with 2."
+  wasWrong: A native sidecar exited before its server could write the file, so the pod never started.
+  why: The sidecar cannot tell a mistyped path from a file that comes later.
+  do: If a pod stays unready with the finding `members-file-missing`, check the path.
   gone: []
   after: 0.6.0

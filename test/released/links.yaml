@@ -161,6 +161,87 @@
   - RUNBOOK.md#quorumserverdisagrees
   - RUNBOOK.md#quorumstalledlink
   - RUNBOOK.md#quorumtwoleaders
+9e9c0ac8:
+  - ../CHANGELOG.md
+  - CUSTOM-PROFILES.md#adding-a-log-signature
+  - DIAGNOSE.md
+  - LOG-CODES.md
+  - MEASURED.md#in-an-istio-mesh
+  - MEASURED.md#rollouts-and-resizing
+  - MEASURED.md#under-a-cpu-limit
+  - MONITORING.md#what-pages
+  - OPERATIONS.md
+  - OPERATIONS.md#adding-a-voter
+  - OPERATIONS.md#before-the-first-eviction
+  - OPERATIONS.md#bootstrap
+  - OPERATIONS.md#draining-a-node
+  - OPERATIONS.md#if-a-resize-went-wrong
+  - OPERATIONS.md#if-it-stops
+  - OPERATIONS.md#is-it-safe-to-restart-this-pod
+  - OPERATIONS.md#moving-to-orderedready
+  - OPERATIONS.md#other-limits
+  - OPERATIONS.md#parallel-sets
+  - OPERATIONS.md#recovering-from-a-broken-revision
+  - OPERATIONS.md#redis-masters
+  - OPERATIONS.md#removing-a-voter
+  - OPERATIONS.md#resizing
+  - OPERATIONS.md#running-it-as-a-job
+  - OPERATIONS.md#the-gate
+  - PROFILES.md
+  - PROFILES.md#etcd
+  - PROFILES.md#the-pods-login
+  - README.md
+  - README.md#get-one-alert
+  - README.md#install-the-cli
+  - README.md#install-with-a-policy
+  - README.md#make-readiness-follow-the-quorum
+  - README.md#remove-the-policy
+  - README.md#switching-to-ondelete-and-back
+  - RECIPES.md
+  - RECIPES.md#enable-zookeepers-quorum-tls
+  - RECIPES.md#examples
+  - RECIPES.md#exclude-the-peer-ports-from-the-mesh
+  - RECIPES.md#in-an-istio-mesh
+  - RECIPES.md#in-istios-ambient-mode
+  - RECIPES.md#istio
+  - REFERENCE.md
+  - REFERENCE.md#injecting
+  - RUNBOOK.md
+  - RUNBOOK.md#alerts
+  - RUNBOOK.md#quorumatrisk
+  - RUNBOOK.md#quorumbootstrapready
+  - RUNBOOK.md#quorumcertificateexpiring
+  - RUNBOOK.md#quorumcommitsstalled
+  - RUNBOOK.md#quorumcriticalfinding
+  - RUNBOOK.md#quorumdatadiverged
+  - RUNBOOK.md#quorumleaderflapping
+  - RUNBOOK.md#quorumlost
+  - RUNBOOK.md#quorummarginzero
+  - RUNBOOK.md#quorummembernotready
+  - RUNBOOK.md#quorummemberout
+  - RUNBOOK.md#quorummembersmisnamed
+  - RUNBOOK.md#quorummembersmissing
+  - RUNBOOK.md#quorummemberunknown
+  - RUNBOOK.md#quorummeshloopbackdelivery
+  - RUNBOOK.md#quorumnoleader
+  - RUNBOOK.md#quorumpartialpartition
+  - RUNBOOK.md#quorumpodsoutdated
+  - RUNBOOK.md#quorumprobeabsent
+  - RUNBOOK.md#quorumprobedown
+  - RUNBOOK.md#quorumprobelogdropped
+  - RUNBOOK.md#quorumproberemoved
+  - RUNBOOK.md#quorumprobescanerrors
+  - RUNBOOK.md#quorumprobestale
+  - RUNBOOK.md#quorumprobeunlabelled
+  - RUNBOOK.md#quorumprocesshung
+  - RUNBOOK.md#quorumserverdisagrees
+  - RUNBOOK.md#quorumserverloginrejected
+  - RUNBOOK.md#quorumserverrejectswork
+  - RUNBOOK.md#quorumsplitbrainrisk
+  - RUNBOOK.md#quorumstalledlink
+  - RUNBOOK.md#quorumtwoleaders
+  - RUNBOOK.md#quorumwarningfinding
+  - RUNBOOK.md#quorumwritesfailing
 a2ed94f:
   - READINESS.md
   - RUNBOOK.md

@@ -18,6 +18,7 @@ const COMMITS = {
   '0.4.0': 'a4d79b15',
   '0.5.0': '247a63dc',
   '0.6.0': 'c5311477',
+  '0.7.0': '9e9c0ac8',
 };
 const commandsSchema = z.object({ serve: z.record(z.string(), z.unknown()) });
 const SET = formatSet();
