@@ -402,7 +402,7 @@ groups:
       # One of the listed findings has lasted for ten minutes, which is longer than a restart or a usual
       # resynchronization.
       - alert: QuorumWarningFinding
-        expr: max by (cluster, namespace, ensemble, statefulset, pod, code) (quorum_probe_finding{code=~"replication-broken|members-down|server-rejects-connections|server-status-incomplete|election-port-blocked|unlisted-followers|client-port-loopback",severity="warning"}) == 1
+        expr: max by (cluster, namespace, ensemble, statefulset, pod, code) (quorum_probe_finding{code=~"marked-down|members-down|coordinator-missing|server-rejects-connections|replication-broken|mesh-path-failed|election-port-blocked|mtu-black-hole|handshake-fails|port-in-no-service|lossy-link|slow-peer|file-descriptors-exhausted|server-status-incomplete|server-status-lost|client-port-loopback|unlisted-followers|stale-peer-address",severity="warning"}) == 1
         for: 10m
         labels:
           severity: warning
@@ -449,7 +449,7 @@ groups:
       # For 30 seconds, requests have waited in this member without a commit. If commits stall on the leader or on
       # every member, an outage alert sends the page.
       - alert: QuorumCommitsStalled
-        expr: max by (cluster, namespace, ensemble, statefulset, pod, code) (quorum_probe_finding{code=~"commits-stalled"}) == 1
+        expr: max by (cluster, namespace, ensemble, statefulset, pod, code) (quorum_probe_finding{code="commits-stalled"}) == 1
         for: 30s
         labels:
           severity: warning
@@ -467,7 +467,7 @@ groups:
           description: The server in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} has reached a limit and has rejected requests or connections for two minutes ({{ $labels.code }}). The pod stays ready. Run "quorum-probe explain {{ $labels.code }}" for the remedy.
       # For ten minutes, the server has rejected the credentials with which the sidecar reads its status.
       - alert: QuorumServerLoginRejected
-        expr: max by (cluster, namespace, ensemble, statefulset, pod, code) (quorum_probe_finding{code=~"server-login-rejected",severity="warning"}) == 1
+        expr: max by (cluster, namespace, ensemble, statefulset, pod, code) (quorum_probe_finding{code="server-login-rejected",severity="warning"}) == 1
         for: 10m
         labels:
           severity: warning

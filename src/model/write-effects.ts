@@ -13,18 +13,11 @@ export type WriteEffect =
        * - `on-all-members`: the writes fail if every member has the fault or does not work.
        */
       readonly fails: 'always' | 'on-writer' | 'on-all-members';
-      /** The reason `no-quorum` has a gauge of its own, `quorum_probe_quorum_lost`. */
-      readonly reason: OutageReason | 'no-quorum';
+      readonly reason: OutageReason;
     };
 
-/** The fault does not make writes fail. If it leads to an outage, another finding reports that outage. */
+/** The fault alone does not make writes fail. If it leads to an outage, another finding or `quorum_probe_quorum_lost` reports that. */
 export const WRITES_CONTINUE = { fails: 'never' } as const satisfies WriteEffect;
-
-/** The fault takes the member out of the quorum, and clients can still write through the others. */
-export const LEAVES_QUORUM = {
-  fails: 'on-all-members',
-  reason: 'no-quorum',
-} as const satisfies WriteEffect;
 
 export const REFUSAL_CODES = [
   'memory-full',

@@ -12,7 +12,7 @@ import { buildStateForNextScan, type StateBetweenScans } from '../quorum/state.t
 import { findBlockedWrites } from './blocked-writes.ts';
 import { buildReport } from './build-report.ts';
 import { buildFailedScanReport } from './failed-scan.ts';
-import { detectFindings, listSymptomsToTrack } from './findings/index.ts';
+import { detectFindings } from './findings/index.ts';
 
 export interface MemberHealthAssessment extends PostScanActions {
   readonly report: Report;
@@ -35,12 +35,12 @@ export function assessMemberHealth(
     return { ...NO_POST_SCAN_ACTIONS, report: buildFailedScanReport(observation, settings), state };
   }
   const evaluation = evaluateQuorumAndReadiness(table, observation, state, settings);
-  const findings = detectFindings(evaluation);
+  const { findings, conditions } = detectFindings(evaluation);
   const blocked = findBlockedWrites(evaluation, findings);
   const outages = updateOutages(state, evaluation, blocked.reason);
   return {
     ...planPostScanActions(evaluation),
     report: buildReport(evaluation, { findings, blocked, outages }),
-    state: buildStateForNextScan(state, evaluation, listSymptomsToTrack(evaluation), outages),
+    state: buildStateForNextScan(state, evaluation, conditions, outages),
   };
 }

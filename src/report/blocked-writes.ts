@@ -1,5 +1,5 @@
 /** Applies the catalogue's write effects to the faults of this member. No other code decides that writes fail. */
-import { FINDING_CODES } from '../model/findings.ts';
+import { findFindingDefinition } from '../model/findings.ts';
 import type { OutageReason } from '../model/outage-reasons.ts';
 import type { Finding } from '../model/report.ts';
 import { findRefusal } from '../model/server-status.ts';
@@ -19,10 +19,8 @@ export function findBlockedWrites(
   evaluation: Evaluation,
   findings: readonly Finding[],
 ): BlockedWrites {
-  const effects = listWriteEffects(evaluation, findings).flatMap((effect) =>
-    effect.fails === 'never' || effect.reason === 'no-quorum'
-      ? []
-      : { fails: effect.fails, reason: effect.reason },
+  const effects = listWriteEffects(evaluation, findings).filter(
+    (effect) => effect.fails !== 'never',
   );
   const blocking = effects.find(({ fails, reason }) => {
     if (fails === 'on-writer') return isOnlyWriter(evaluation, evaluation.quorumStatus);
@@ -46,7 +44,7 @@ function listWriteEffects(
   return [
     ...refusals.flatMap((refusal) => (refusal?.code ? SERVER_REFUSALS[refusal.code] : [])),
     ...findings.flatMap((finding) => {
-      const writes = FINDING_CODES.find(({ code }) => code === finding.code)?.writes;
+      const writes = findFindingDefinition(finding.code)?.writes;
       return writes === undefined || writes === 'by-refusal' ? [] : writes;
     }),
   ];

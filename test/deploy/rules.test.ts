@@ -5,7 +5,6 @@ import test from 'node:test';
 import { parse } from 'yaml';
 import * as z from 'zod';
 import { generateRuleFiles } from '../../deploy/generate/prometheus/generate.ts';
-import { OTHER_CRITICAL_FINDINGS } from '../../deploy/generate/prometheus/member-alerts.ts';
 import { buildRecordingRules } from '../../deploy/generate/prometheus/records.ts';
 import { DEFAULT_SETTINGS, parseGeneratorArgs } from '../../deploy/generate/prometheus/settings.ts';
 import { generateChartFiles } from '../../deploy/generate/scraping.ts';
@@ -215,7 +214,29 @@ test('every critical finding is covered by an alert', () => {
     if (severity !== 'critical' || byQuorum.includes(code)) continue;
     assert.ok(all.includes(code), code);
   }
-  assert.ok(OTHER_CRITICAL_FINDINGS.includes('exhausted-passthrough-ports'));
+});
+
+test('each finding is selected by exactly the alerts that it declares', () => {
+  for (const { code, alerts: declared } of FINDING_CODES) {
+    const selecting = alerts.filter(({ expr }) => new RegExp(`["|]${code}["|]`).test(expr));
+    assert.deepEqual(
+      new Set(selecting.map(({ alert }) => alert)),
+      new Set('length' in declared ? declared : []),
+      code,
+    );
+  }
+});
+
+test('the rules of 0.7.0 keep their groups and positions, because users patch them by position', () => {
+  const released = z
+    .record(z.string(), z.array(z.string()))
+    .parse(parse(readFileSync('test/released/rule-order.yaml', 'utf8')));
+  for (const [index, [name, order]] of Object.entries(released).entries()) {
+    const current = groups[index]?.rules.map((rule) =>
+      'record' in rule ? rule.record : `${rule.alert} ${rule.labels.reason ?? ''}`.trim(),
+    );
+    assert.deepEqual([groups[index]?.name, current?.slice(0, order.length)], [name, order]);
+  }
 });
 
 test('only ensemble-wide failures and risks have critical severity', () => {

@@ -58,7 +58,7 @@ test('every outage reason has a fault that can set it', () => {
   const used = effects.flatMap((one) =>
     typeof one === 'object' && 'reason' in one ? one.reason : [],
   );
-  assert.deepEqual(new Set(used), new Set([...OUTAGE_REASONS, 'no-quorum']));
+  assert.deepEqual(new Set(used), new Set(OUTAGE_REASONS));
 });
 
 const OOM = { warning: 'it is full', refusal: 'memory-full' } as const;

@@ -1,43 +1,7 @@
+import type { AlertName } from '../../../src/model/alert-names.ts';
 import type { RecordingRules } from './records.ts';
 import type { RuleSettings } from './settings.ts';
 import type { AnnotationTemplates } from './templates.ts';
-
-/** The names of all alerts. */
-export type AlertName =
-  | 'QuorumLost'
-  | 'QuorumWritesFailing'
-  | 'QuorumNoLeader'
-  | 'QuorumTwoLeaders'
-  | 'QuorumSplitBrainRisk'
-  | 'QuorumMarginZero'
-  | 'QuorumAtRisk'
-  | 'QuorumDataDiverged'
-  | 'QuorumMembersMissing'
-  | 'QuorumPartialPartition'
-  | 'QuorumLeaderFlapping'
-  | 'QuorumPodsOutdated'
-  | 'QuorumMemberOut'
-  | 'QuorumMemberUnknown'
-  | 'QuorumMemberNotReady'
-  | 'QuorumCriticalFinding'
-  | 'QuorumWarningFinding'
-  | 'QuorumStalledLink'
-  | 'QuorumMeshLoopbackDelivery'
-  | 'QuorumProcessHung'
-  | 'QuorumCommitsStalled'
-  | 'QuorumServerRejectsWork'
-  | 'QuorumServerLoginRejected'
-  | 'QuorumServerDisagrees'
-  | 'QuorumBootstrapReady'
-  | 'QuorumMembersMisnamed'
-  | 'QuorumCertificateExpiring'
-  | 'QuorumProbeDown'
-  | 'QuorumProbeAbsent'
-  | 'QuorumProbeRemoved'
-  | 'QuorumProbeStale'
-  | 'QuorumProbeScanErrors'
-  | 'QuorumProbeLogDropped'
-  | 'QuorumProbeUnlabelled';
 
 /** The alerts that page for an outage. Each inhibits the warnings about its symptoms. */
 export const OUTAGE_ALERTS: readonly AlertName[] = ['QuorumLost', 'QuorumWritesFailing'];

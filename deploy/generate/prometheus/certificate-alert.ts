@@ -1,10 +1,14 @@
 import type { Alert, AlertContext } from './alert.ts';
-import { maxBy } from './promql.ts';
+import { matchFindings, maxBy } from './promql.ts';
 
 /** Builds the alert that fires before the certificate in `--certificate` expires. */
 export function buildCertificateAlert({ settings, templates }: AlertContext): Alert {
   const expiry = maxBy(settings, ['pod'], 'quorum_probe_certificate_not_after_timestamp_seconds');
-  const isNear = maxBy(settings, ['pod'], 'quorum_probe_finding{code="certificate-expiring"}');
+  const isNear = maxBy(
+    settings,
+    ['pod'],
+    `quorum_probe_finding{${matchFindings('QuorumCertificateExpiring')}}`,
+  );
   return {
     name: 'QuorumCertificateExpiring',
     comment:

@@ -7,7 +7,7 @@ import {
 } from './member-lists.ts';
 import { buildOutdatedPodsAlert } from './outdated-alert.ts';
 import { buildPartitionAlert } from './partition-alert.ts';
-import { formatLabels, maxBy } from './promql.ts';
+import { formatLabels, matchFindings, maxBy } from './promql.ts';
 
 /** Alerts about an ensemble as a whole, other than its outages. */
 export function buildEnsembleAlerts(context: AlertContext): readonly Alert[] {
@@ -29,11 +29,11 @@ function buildAtRiskAlert(context: AlertContext): Alert {
     name: 'QuorumAtRisk',
     comment:
       'A member reports that new connections between the members would fail. The alert has no delay, because mesh proxies can close the existing connections within a minute.',
-    expr: `${maxBy(settings, [], 'quorum_probe_finding{code="quorum-at-risk"}')} == 1`,
+    expr: `${maxBy(settings, [], `quorum_probe_finding{${matchFindings('QuorumAtRisk')}}`)} == 1`,
     severity: 'warning',
     summary: `${templates.ensemble} works now but is about to lose its quorum.`,
     description: `The members of ${templates.ensemble} are connected but cannot open new connections to each other. The quorum can be lost at the next election or restart, or within a minute if the mesh drains the connections.`,
-    details: `Reported by:${listPodsWith(context, 'quorum_probe_finding', 'code="quorum-at-risk"')}. Their reports give the cause.`,
+    details: `Reported by:${listPodsWith(context, 'quorum_probe_finding', matchFindings('QuorumAtRisk'))}. Their reports give the cause.`,
     inhibitedByEnsemble: [...OUTAGE_ALERTS, 'QuorumNoLeader'],
   };
 }
@@ -43,7 +43,7 @@ function buildDivergenceAlert({ settings, templates }: AlertContext): Alert {
     name: 'QuorumDataDiverged',
     comment:
       'A member reports that the members held different numbers of entries after the same transaction.',
-    expr: `${maxBy(settings, [], 'quorum_probe_finding{code="data-diverged"}')} == 1`,
+    expr: `${maxBy(settings, [], `quorum_probe_finding{${matchFindings('QuorumDataDiverged')}}`)} == 1`,
     severity: 'critical',
     reason: 'data-diverged',
     explainedBy: 'data-diverged',
@@ -129,7 +129,7 @@ function buildSplitBrainAlert({ settings, templates }: AlertContext): Alert {
     name: 'QuorumSplitBrainRisk',
     comment:
       'For 30 seconds, a member has reported voter lists that allow two separate majorities. After a reconfiguration, the sidecars learn the new list in less time.',
-    expr: `${maxBy(settings, [], 'quorum_probe_finding{code="split-brain-risk"}')} == 1`,
+    expr: `${maxBy(settings, [], `quorum_probe_finding{${matchFindings('QuorumSplitBrainRisk')}}`)} == 1`,
     for: '30s',
     severity: 'critical',
     reason: 'split-brain-risk',

@@ -1,4 +1,5 @@
-import type { Alert, AlertName } from './alert.ts';
+import type { AlertName } from '../../../src/model/alert-names.ts';
+import type { Alert } from './alert.ts';
 import { buildAlerts } from './rules.ts';
 import { getGroupingLabels, type RuleSettings } from './settings.ts';
 

@@ -1,36 +1,8 @@
-import { FINDING_CODES, type FindingCode } from '../../../src/model/findings.ts';
-import { type Alert, type AlertContext, type AlertName, OUTAGE_ALERTS } from './alert.ts';
+import type { AlertName } from '../../../src/model/alert-names.ts';
+import { type Alert, type AlertContext, OUTAGE_ALERTS } from './alert.ts';
 import { buildCertificateAlert } from './certificate-alert.ts';
-import { formatLabels, maxBy } from './promql.ts';
+import { formatLabels, matchFindings, maxBy } from './promql.ts';
 import type { RuleSettings } from './settings.ts';
-
-/** Critical findings that have a dedicated alert. */
-const DEDICATED_ALERTS: Readonly<Partial<Record<FindingCode, AlertName>>> = {
-  'stale-scan': 'QuorumProbeStale',
-  'partial-partition': 'QuorumPartialPartition',
-  'mesh-loopback-delivery': 'QuorumMeshLoopbackDelivery',
-  'duplicate-leader': 'QuorumTwoLeaders',
-  'leader-without-quorum': 'QuorumMemberOut',
-  'no-quorum': 'QuorumMemberOut',
-  'split-brain-risk': 'QuorumSplitBrainRisk',
-  'commits-stalled': 'QuorumCommitsStalled',
-};
-
-/** Critical findings that the generic QuorumCriticalFinding alert covers. */
-export const OTHER_CRITICAL_FINDINGS: readonly FindingCode[] = FINDING_CODES.filter(
-  ({ code, severity }) => severity === 'critical' && DEDICATED_ALERTS[code] === undefined,
-).map(({ code }) => code);
-
-/** These warnings need a person, because they last until someone repairs the fault. */
-const LASTING_WARNINGS: readonly FindingCode[] = [
-  'replication-broken',
-  'members-down',
-  'server-rejects-connections',
-  'server-status-incomplete',
-  'election-port-blocked',
-  'unlisted-followers',
-  'client-port-loopback',
-];
 
 /** Expands to the code of the finding for which an alert fires. */
 const FINDING_LABEL = '{{ $labels.code }}';
@@ -131,7 +103,7 @@ function buildCauseAlerts({ settings, templates }: AlertContext): readonly Alert
     {
       name: 'QuorumCriticalFinding',
       comment: 'A critical finding without an alert of its own has lasted for five minutes.',
-      expr: selectFindings(settings, OTHER_CRITICAL_FINDINGS.join('|')),
+      expr: selectFindings(settings, 'QuorumCriticalFinding'),
       for: '5m',
       severity: 'warning',
       summary: `${templates.pod} has the critical finding {{ $labels.code }}.`,
@@ -144,7 +116,7 @@ function buildCauseAlerts({ settings, templates }: AlertContext): readonly Alert
       name: 'QuorumWarningFinding',
       comment:
         'One of the listed findings has lasted for ten minutes, which is longer than a restart or a usual resynchronization.',
-      expr: selectFindings(settings, LASTING_WARNINGS.join('|'), 'warning'),
+      expr: selectFindings(settings, 'QuorumWarningFinding', 'warning'),
       for: '10m',
       severity: 'warning',
       summary: `${templates.pod} has the finding ${FINDING_LABEL}.`,
@@ -173,7 +145,7 @@ function buildCauseAlerts({ settings, templates }: AlertContext): readonly Alert
       name: 'QuorumMeshLoopbackDelivery',
       comment:
         "For a minute, the mesh proxy has delivered the peers' connections to 127.0.0.1, where nothing listens.",
-      expr: `${maxBy(settings, ['pod'], 'quorum_probe_finding{code="mesh-loopback-delivery"}')} == 1`,
+      expr: `${maxBy(settings, ['pod'], `quorum_probe_finding{${matchFindings('QuorumMeshLoopbackDelivery')}}`)} == 1`,
       for: '1m',
       severity: 'warning',
       summary: `The service mesh forwards peer traffic for ${templates.pod} to loopback.`,
@@ -183,7 +155,7 @@ function buildCauseAlerts({ settings, templates }: AlertContext): readonly Alert
     {
       name: 'QuorumProcessHung',
       comment: 'For a minute, the server has left connections unaccepted or data unread.',
-      expr: selectFindings(settings, 'accept-queue-backlog|unread-bytes'),
+      expr: selectFindings(settings, 'QuorumProcessHung'),
       for: '1m',
       severity: 'warning',
       summary: `The server in ${templates.pod} appears to be hung.`,
@@ -193,7 +165,7 @@ function buildCauseAlerts({ settings, templates }: AlertContext): readonly Alert
     {
       name: 'QuorumServerDisagrees',
       comment: "For two minutes, the server's own status has contradicted its connections.",
-      expr: `${maxBy(settings, ['pod'], 'quorum_probe_finding{code="srvr-disagrees"}')} == 1`,
+      expr: `${maxBy(settings, ['pod'], `quorum_probe_finding{${matchFindings('QuorumServerDisagrees')}}`)} == 1`,
       for: '2m',
       severity: 'warning',
       summary: `${templates.pod} reports a role that its connections contradict.`,
@@ -209,7 +181,7 @@ function buildServerAlerts({ settings, templates }: AlertContext): readonly Aler
       name: 'QuorumCommitsStalled',
       comment:
         'For 30 seconds, requests have waited in this member without a commit. If commits stall on the leader or on every member, an outage alert sends the page.',
-      expr: selectFindings(settings, 'commits-stalled'),
+      expr: selectFindings(settings, 'QuorumCommitsStalled'),
       for: '30s',
       severity: 'warning',
       summary: `Writes through ${templates.pod} do not commit.`,
@@ -220,7 +192,7 @@ function buildServerAlerts({ settings, templates }: AlertContext): readonly Aler
       name: 'QuorumServerRejectsWork',
       comment:
         'For two minutes, the server has rejected requests or connections because it has reached a limit.',
-      expr: selectFindings(settings, 'server-rejects-work|client-connection-limit'),
+      expr: selectFindings(settings, 'QuorumServerRejectsWork'),
       for: '2m',
       severity: 'warning',
       summary: `The server in ${templates.pod} rejects some requests.`,
@@ -232,7 +204,7 @@ function buildServerAlerts({ settings, templates }: AlertContext): readonly Aler
       name: 'QuorumServerLoginRejected',
       comment:
         'For ten minutes, the server has rejected the credentials with which the sidecar reads its status.',
-      expr: selectFindings(settings, 'server-login-rejected', 'warning'),
+      expr: selectFindings(settings, 'QuorumServerLoginRejected', 'warning'),
       for: '10m',
       severity: 'warning',
       summary: `The server in ${templates.pod} rejects the probe's credentials.`,
@@ -242,8 +214,6 @@ function buildServerAlerts({ settings, templates }: AlertContext): readonly Aler
 }
 
 function buildConfigurationAlerts({ settings, templates }: AlertContext): readonly Alert[] {
-  const codes =
-    'service-mismatch|not-a-member|members-unresolved|member-list-mismatch|configured-voters-differ';
   return [
     {
       name: 'QuorumBootstrapReady',
@@ -260,7 +230,7 @@ function buildConfigurationAlerts({ settings, templates }: AlertContext): readon
       name: 'QuorumMembersMisnamed',
       comment:
         "For a minute, the sidecar's member list has differed from DNS, from its server or from the other sidecars.",
-      expr: selectFindings(settings, codes),
+      expr: selectFindings(settings, 'QuorumMembersMisnamed'),
       for: '1m',
       severity: 'warning',
       summary: `The probe in ${templates.pod} has an incorrect member list.`,
@@ -271,10 +241,10 @@ function buildConfigurationAlerts({ settings, templates }: AlertContext): readon
 }
 
 /**
- * Selects the active findings whose code matches the regular expression, by pod and code. Some findings
+ * Selects the active findings of an alert, by pod and code. Some findings
  * are only informational in harmless circumstances, and `severity` excludes those.
  */
-function selectFindings(settings: RuleSettings, codes: string, severity?: 'warning'): string {
-  const matchers = `code=~"${codes}"${severity === undefined ? '' : `,severity="${severity}"`}`;
+function selectFindings(settings: RuleSettings, alert: AlertName, severity?: 'warning'): string {
+  const matchers = `${matchFindings(alert)}${severity === undefined ? '' : `,severity="${severity}"`}`;
   return `${maxBy(settings, ['pod', 'code'], `quorum_probe_finding{${matchers}}`)} == 1`;
 }

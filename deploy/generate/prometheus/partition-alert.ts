@@ -1,9 +1,9 @@
 import { type Alert, type AlertContext, OUTAGE_ALERTS } from './alert.ts';
 import { listPodsWith } from './member-lists.ts';
-import { maxBy } from './promql.ts';
+import { matchFindings, maxBy } from './promql.ts';
 
 const FINDING = 'quorum_probe_finding';
-const CODE = 'code="partial-partition"';
+const CODE = matchFindings('QuorumPartialPartition');
 
 /** Builds the alert for two members that cannot reach each other while a third reaches both. */
 export function buildPartitionAlert(context: AlertContext): Alert {

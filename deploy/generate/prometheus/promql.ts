@@ -1,4 +1,6 @@
 /** PromQL fragments that several rules and dashboards share. */
+import type { AlertName } from '../../../src/model/alert-names.ts';
+import { listAlertedFindings } from '../../../src/model/findings.ts';
 import { getGroupingLabels, type RuleSettings } from './settings.ts';
 
 /** An aggregate that Prometheus evaluates once for the alerts and dashboards. */
@@ -34,4 +36,10 @@ export const ANSWERING_SIDECAR = '(quorum_probe_in_quorum or quorum_probe_ready)
 export function buildSidecarUpQuery({ by }: RuleSettings, up: string): string {
   const target = [...by.slice(0, -1), 'pod', 'instance'].join(', ');
   return `(${up} and on (${target}) ${ANSWERING_SIDECAR}) or 0 * ${up}`;
+}
+
+/** Builds the label matcher for the findings that the catalogue assigns to an alert. */
+export function matchFindings(alert: AlertName): string {
+  const codes = listAlertedFindings(alert);
+  return `code${codes.length === 1 ? '=' : '=~'}"${codes.join('|')}"`;
 }

@@ -1,6 +1,6 @@
 /** Detects that the members of a system with an elected coordinator have lost that coordinator. */
 import { formatFindingRemedy } from '../../model/finding-remedies.ts';
-import { hasConditionLasted, type TrackedConditionKey } from '../../quorum/conditions.ts';
+import type { TrackedConditionKey } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import {
   combineCoordinatorHeartbeats,
@@ -10,11 +10,10 @@ import {
 import { getPeerReport } from '../../quorum/local/peer-report.ts';
 import { getFreshServerStatus } from '../../quorum/local/server-faults.ts';
 import { formatPortNumbersForRole } from '../format.ts';
+import { hasSymptomLasted } from './durations.ts';
 import type { FindingWithoutSeverity } from './finding.ts';
 
 const AWAITING: TrackedConditionKey = 'finding coordinator-missing status';
-/** The duration covers two timeouts of the status request, because one can be a garbage collection. */
-const MIN_AWAITING_MS = 20_000;
 
 export function listAwaitedPeerSymptoms({ observation }: Evaluation): TrackedConditionKey[] {
   return getFreshServerStatus(observation)?.status.isAwaitingPeer ? [AWAITING] : [];
@@ -25,7 +24,7 @@ export function detectMissingCoordinator(evaluation: Evaluation): FindingWithout
   if (quorumStatus.role === 'absent' || quorumStatus.fault === 'hung') return null;
   const isAwaiting =
     listAwaitedPeerSymptoms(evaluation).length > 0 &&
-    hasConditionLasted(history, AWAITING, MIN_AWAITING_MS);
+    hasSymptomLasted(history, 'coordinator-missing', 'status');
   const evidence = [
     ...describeStoppedHeartbeats(evaluation),
     ...(isAwaiting

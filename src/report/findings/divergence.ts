@@ -1,14 +1,9 @@
-import { MAX_READING_AGE_MS } from '../../model/data-readings.ts';
 import { formatDuration } from '../../model/duration.ts';
 import { formatFindingRemedy } from '../../model/finding-remedies.ts';
 import { formatNameList, truncateList } from '../../model/lists.ts';
 import type { TroubleshootingAdvice } from '../../model/profile.ts';
 import { VOLUME_REPAIR_HINT } from '../../model/volume-repair.ts';
-import {
-  hasConditionLasted,
-  isOneShotScan,
-  type TrackedConditionKey,
-} from '../../quorum/conditions.ts';
+import { isOneShotScan } from '../../quorum/conditions.ts';
 import {
   collectDigestResults,
   type Divergence,
@@ -18,6 +13,7 @@ import {
 import { hasPeerReports } from '../../quorum/ensemble/member-facts.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { getFreshServerStatus } from '../../quorum/local/server-faults.ts';
+import { getRequiredDurationMs } from './durations.ts';
 import type { FindingWithoutSeverity } from './finding.ts';
 
 export function detectDivergedData({
@@ -42,28 +38,22 @@ export function isDataCompared({ dataOffsets, view }: Evaluation): boolean {
   return dataOffsets.length > 0 || (view.members.length > 1 && doAllDigestsMatch(view));
 }
 
-const UNCOMPARED: TrackedConditionKey = 'finding data-not-compared all';
-
-export function listUncomparedDataSymptoms(evaluation: Evaluation): TrackedConditionKey[] {
-  const { observation, view } = evaluation;
+export function detectUncomparedData(evaluation: Evaluation): FindingWithoutSeverity | null {
+  const { observation, view, history } = evaluation;
   const status = getFreshServerStatus(observation)?.status;
   const isUncompared =
     status?.commits?.entries !== undefined &&
     hasPeerReports(view) &&
     !isDataCompared(evaluation) &&
     collectDigestResults(view).differing.length === 0;
-  return isUncompared ? [UNCOMPARED] : [];
-}
-
-export function detectUncomparedData(evaluation: Evaluation): FindingWithoutSeverity | null {
-  const { history } = evaluation;
-  if (isOneShotScan(history) || listUncomparedDataSymptoms(evaluation).length === 0) return null;
-  if (!hasConditionLasted(history, UNCOMPARED, MAX_READING_AGE_MS)) return null;
+  if (isOneShotScan(history) || !isUncompared) return null;
   return {
     code: 'data-not-compared',
     certainty: 'confirmed',
     summary: "quorum-probe cannot compare the members' data, so it would not notice a difference.",
-    evidence: [`no comparison for at least ${formatDuration(MAX_READING_AGE_MS)}`],
+    evidence: [
+      `no comparison for at least ${formatDuration(getRequiredDurationMs('data-not-compared'))}`,
+    ],
     cause:
       'The number of entries can be compared only between writes, and not all servers reveal the result of their own digest check.',
     remedy: 'Allow that check as the runbook section data-not-compared describes.',

@@ -5,9 +5,14 @@ import type { Evaluation } from '../../quorum/evaluation.ts';
 import { detectSlowAmbientElections } from './ambient-elections.ts';
 import { CAPACITY_DETECTORS } from './capacity.ts';
 import { listAwaitedPeerSymptoms } from './coordinator.ts';
-import { detectUncomparedData, listUncomparedDataSymptoms } from './divergence.ts';
+import { detectUncomparedData } from './divergence.ts';
+import { selectLastingFindings } from './durations.ts';
 import { ENSEMBLE_DETECTORS } from './ensemble.ts';
-import { assignSeveritiesAndSort, type ProblemDetector } from './finding.ts';
+import {
+  assignSeveritiesAndSort,
+  type FindingWithoutSeverity,
+  type ProblemDetector,
+} from './finding.ts';
 import {
   isInStartupOrElectionGracePeriod,
   listStartupAndOutageConditions,
@@ -30,18 +35,14 @@ import {
 import { listMtuBlackHoleSymptoms, NETWORK_DETECTORS } from './network.ts';
 import { appendNodePressureNote } from './node-pressure.ts';
 import { listQuorumTlsConditions } from './peer-facts.ts';
-import { detectUnreachablePeerSidecars, listPeerSidecarSymptoms } from './peer-sidecars.ts';
+import { detectUnreachablePeerSidecars } from './peer-sidecars.ts';
 import { PRIMARY_DETECTORS } from './primaries.ts';
 import { QUORUM_DETECTORS } from './quorum.ts';
 import { listStalledCommitSymptoms, REPLICATION_DETECTORS } from './replication.ts';
 import { SERVER_DETECTORS } from './server.ts';
-import {
-  appendNotServingReason,
-  listRoleMismatchSymptoms,
-  SERVER_STATUS_DETECTORS,
-} from './server-status.ts';
-import { detectStopRisks, listStopRiskSymptoms } from './stop-risks.ts';
-import { detectUnlistedFollowers, listUnlistedFollowerSymptoms } from './unlisted-followers.ts';
+import { appendNotServingReason, SERVER_STATUS_DETECTORS } from './server-status.ts';
+import { detectStopRisks, listDataServerConditions } from './stop-risks.ts';
+import { detectUnlistedFollowers } from './unlisted-followers.ts';
 import { detectFailedZtunnel, listZtunnelSymptoms } from './ztunnel.ts';
 
 const DETECTORS: readonly ProblemDetector[] = [
@@ -70,34 +71,43 @@ const DETECTORS: readonly ProblemDetector[] = [
   detectUncomparedData,
 ];
 
-/**
- * Lists the symptoms in this scan whose duration must be tracked, such as a missing peer. Many
- * problems are reported only after their symptom has lasted for some time.
- */
-export function listSymptomsToTrack(evaluation: Evaluation): TrackedConditionKey[] {
+/** Lists the conditions that detectors time themselves, such as the absence of each peer. */
+function listSymptomsToTrack(evaluation: Evaluation): TrackedConditionKey[] {
   return [
     listStartupAndOutageConditions,
     listStalledCommitSymptoms,
-    listRoleMismatchSymptoms,
     listAwaitedPeerSymptoms,
-    listUncomparedDataSymptoms,
     listMissingPeerSymptoms,
     listMtuBlackHoleSymptoms,
     listMemberListSymptoms,
     listMeshFaultSymptoms,
     listZtunnelSymptoms,
-    listPeerSidecarSymptoms,
     listQuorumTlsConditions,
-    listStopRiskSymptoms,
+    listDataServerConditions,
     listMultipleWriterSymptoms,
-    listUnlistedFollowerSymptoms,
   ].flatMap((list) => list(evaluation));
 }
 
-/** Runs all detectors and returns their findings, with the most likely root cause first. */
-export function detectFindings(evaluation: Evaluation): Finding[] {
+/** Runs all detectors. Returns their findings, and the conditions whose age the next scan needs. */
+export function detectFindings(evaluation: Evaluation): {
+  readonly findings: Finding[];
+  readonly conditions: TrackedConditionKey[];
+} {
+  const detected = DETECTORS.flatMap((detect) => detect(evaluation) ?? []);
+  const { lasting, conditions } = selectLastingFindings(detected, evaluation.history);
+  return {
+    findings: rankFindings(lasting, evaluation),
+    conditions: [...conditions, ...listSymptomsToTrack(evaluation)],
+  };
+}
+
+/** Gives the findings their severities, and puts the most likely root cause first. */
+function rankFindings(
+  lasting: readonly FindingWithoutSeverity[],
+  evaluation: Evaluation,
+): Finding[] {
   const isTransient = isInStartupOrElectionGracePeriod(evaluation);
-  const drafts = DETECTORS.flatMap((detect) => detect(evaluation) ?? [])
+  const drafts = lasting
     .map((draft) => appendNotServingReason(draft, evaluation.observation))
     .map((draft) =>
       isTransient && hasTrait(draft.code, 'normal-in-election')

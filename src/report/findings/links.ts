@@ -6,11 +6,7 @@ import { isPeerPort, requiresConnectionInEachDirection } from '../../model/profi
 import type { KernelTcpCounters } from '../../model/report.ts';
 import type { Address, Socket } from '../../model/socket.ts';
 import { listTestedPorts } from '../../model/test-connection.ts';
-import {
-  hasConditionLasted,
-  isOneShotScan,
-  type TrackedConditionKey,
-} from '../../quorum/conditions.ts';
+import { isOneShotScan, type TrackedConditionKey } from '../../quorum/conditions.ts';
 import type { PeerHeartbeatOutage } from '../../quorum/connections/heartbeat.ts';
 import { listPeersOnUnlistedNetwork } from '../../quorum/connections/other-networks.ts';
 import {
@@ -35,6 +31,7 @@ import {
   formatSocketEvidence,
   formatSockets,
 } from '../format.ts';
+import { hasSymptomLasted } from './durations.ts';
 import {
   type FindingWithoutSeverity,
   getCertaintyThatSocketIsAbsent,
@@ -239,7 +236,7 @@ function listMissingPeers(evaluation: Evaluation): ConfiguredPeer[] {
     if (wasSilent(evaluation, peer)) return true;
     return isOneShotScan(history)
       ? !addresses.some((address) => attempts.has(address))
-      : hasConditionLasted(history, `finding peer-missing ${name}`, history.persistMs);
+      : hasSymptomLasted(history, 'peer-missing', name);
   });
 }
 
@@ -261,11 +258,7 @@ function describeMissingCount(evaluation: Evaluation): string | null {
   const { settings, history, size } = evaluation;
   const { profile, ensemble } = settings;
   const missing = countMissingVoters(evaluation, evaluation.quorumStatus);
-  if (
-    missing === 0 ||
-    !hasConditionLasted(history, 'finding peer-missing by-count', history.persistMs)
-  )
-    return null;
+  if (missing === 0 || !hasSymptomLasted(history, 'peer-missing', 'by-count')) return null;
   // Say "members" if the cluster has non-voting members, because the count does not show whether
   // the missing ones vote.
   return countObservers(ensemble) > 0 || profile.quorum.kind === 'gossip'

@@ -31,6 +31,7 @@ import {
 } from '../../quorum/members/resolve-members.ts';
 import { findLocalMemberMissingFromDns } from '../../quorum/readiness/evaluate-readiness.ts';
 import { formatPortNumbersForRole, formatSocketEvidence } from '../format.ts';
+import { getRequiredDurationMs, hasSymptomLasted } from './durations.ts';
 import type { FindingWithoutSeverity, ProblemDetector } from './finding.ts';
 import { isTargetSuperseded } from './peer-facts.ts';
 
@@ -47,20 +48,10 @@ export const MEMBER_DETECTORS: readonly ProblemDetector[] = [
 ];
 
 /**
- * How long a member's DNS name may fail to resolve before this is reported. The member's pod may
- * not have been created yet.
- */
-const UNRESOLVED_GRACE_MS = 120_000;
-/**
  * How long a connected member's DNS name may fail to resolve before this is reported. The name of a
  * replaced pod resolves again much sooner.
  */
 const REMOVED_NAME_GRACE_MS = 120_000;
-/**
- * How long the local server may connect to an unknown address before the sidecar reports a problem.
- * The time covers two DNS refreshes, so the sidecar can learn a replaced pod's new address.
- */
-const STALE_ADDRESS_GRACE_MS = 60_000;
 
 /** An admission policy contains a fixed member list, which does not follow a resize. */
 const POLICY_UPDATE_REMEDY = `If an admission policy adds the sidecar, update it with the options of the installation: \`${formatPolicyCommand('OPTIONS')}\`. Then run \`quorum-probe rollout statefulset/NAME --restart\`.`;
@@ -72,10 +63,6 @@ export function listMemberListSymptoms(evaluation: Evaluation): TrackedCondition
   for (const { link } of listLinksToNonMembers(evaluation))
     conditions.push(`finding stale-peer-address ${link.key}`);
   if (isPodUnlisted(evaluation)) conditions.push('finding not-a-member self');
-  if (countVotersWithUnknownAddress(evaluation.quorumStatus) > 0)
-    conditions.push('finding members-unmatched votes');
-  if (evaluation.voterListDifference !== null)
-    conditions.push('finding configured-voters-differ list');
   return conditions;
 }
 
@@ -127,7 +114,7 @@ function detectUnlistedPod(evaluation: Evaluation): FindingWithoutSeverity | nul
   // Wait longer if any member's DNS name does not resolve yet, because that name could turn out to
   // be the local pod's.
   const isUnsure = members.some(isUnresolved);
-  const neededMs = isUnsure ? UNRESOLVED_GRACE_MS : history.persistMs;
+  const neededMs = getRequiredDurationMs(isUnsure ? 'members-unresolved' : 'not-a-member');
   if (
     !isPodUnlisted(evaluation) ||
     !hasConditionLasted(history, 'finding not-a-member self', neededMs)
@@ -148,8 +135,7 @@ function detectUnlistedPod(evaluation: Evaluation): FindingWithoutSeverity | nul
 export function listUnresolvedMembers({ members, history }: Evaluation): Member[] {
   return members.filter(
     (member) =>
-      isUnresolved(member) &&
-      hasConditionLasted(history, `finding members-unresolved ${member.name}`, UNRESOLVED_GRACE_MS),
+      isUnresolved(member) && hasSymptomLasted(history, 'members-unresolved', member.name),
   );
 }
 
@@ -291,8 +277,7 @@ function isPeerAddressStale(
   // Accept a working connection to an address that no member ever had, because it probably reaches
   // a member through a ClusterIP, NAT or a mesh.
   if (former === null && link.state === 'up') return false;
-  if (hasConditionLasted(history, `finding stale-peer-address ${link.key}`, STALE_ADDRESS_GRACE_MS))
-    return true;
+  if (hasSymptomLasted(history, 'stale-peer-address', link.key)) return true;
   const answer = former?.member.answer;
   return (
     answer?.kind === 'published' && answer.atMs >= (former?.leftMs ?? 0) + DNS_RECHECK_DELAY_MS
@@ -304,11 +289,9 @@ function isPeerAddressStale(
  * configured member, for example because of NAT.
  */
 function detectUnmatchedMembers(evaluation: Evaluation): FindingWithoutSeverity | null {
-  const { history, sockets, members, peers } = evaluation;
+  const { sockets, members, peers } = evaluation;
   const port = getQuorumPort(evaluation.settings.profile);
   if (countVotersWithUnknownAddress(evaluation.quorumStatus) === 0 || port === null) return null;
-  if (!hasConditionLasted(history, 'finding members-unmatched votes', history.persistMs))
-    return null;
   const links = getConnectionsByPortName(sockets, port.role).filter(
     ({ peer }) => peer !== null && findMemberByAddress(members, peer) === undefined,
   );
@@ -335,13 +318,8 @@ function detectVoterDifference({
   voterListDifference,
   configuredEnsemble,
   size,
-  history,
 }: Evaluation): FindingWithoutSeverity | null {
-  if (
-    voterListDifference === null ||
-    !hasConditionLasted(history, 'finding configured-voters-differ list', history.persistMs)
-  )
-    return null;
+  if (voterListDifference === null) return null;
   const { onlyOnServer, onlyConfigured } = voterListDifference;
   return {
     code: 'configured-voters-differ',

@@ -3,7 +3,7 @@ import type { MeshKind } from '../../model/link.ts';
 import { formatNameList, truncateList } from '../../model/lists.ts';
 import { listPeerPorts } from '../../model/profile.ts';
 import { isLoopback } from '../../model/socket.ts';
-import { hasConditionLasted, type TrackedConditionKey } from '../../quorum/conditions.ts';
+import type { TrackedConditionKey } from '../../quorum/conditions.ts';
 import { isConnectionSeenInTwoScans } from '../../quorum/connections/peer-connections.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import {
@@ -13,6 +13,7 @@ import {
   formatSocketEvidence,
   formatSockets,
 } from '../format.ts';
+import { hasSymptomLasted } from './durations.ts';
 import type { FindingWithoutSeverity, ProblemDetector } from './finding.ts';
 import { detectProxyForwardingToLoopback, getEnvoyStatus } from './loopback-delivery.ts';
 import { detectMeshMisconfigurations } from './mesh-config.ts';
@@ -121,7 +122,7 @@ function findInboundOnlyExclusion(evaluation: Evaluation): FindingWithoutSeverit
 
 function detectInboundOnlyExclusion(evaluation: Evaluation): FindingWithoutSeverity | null {
   const { history } = evaluation;
-  return hasConditionLasted(history, 'finding mesh-refuses-peers exclusion', history.persistMs)
+  return hasSymptomLasted(history, 'mesh-refuses-peers', 'exclusion')
     ? findInboundOnlyExclusion(evaluation)
     : null;
 }
@@ -132,11 +133,7 @@ function detectMissingUpstream(evaluation: Evaluation): FindingWithoutSeverity |
   const links = evaluation.sockets.links.filter(
     (link) =>
       link.path === 'unattributed' &&
-      hasConditionLasted(
-        history,
-        `finding proxy-missing-upstream ${link.key}`,
-        history.persistMs,
-      ) &&
+      hasSymptomLasted(history, 'proxy-missing-upstream', link.key) &&
       link.state === 'up' &&
       isConnectionSeenInTwoScans(link, history),
   );

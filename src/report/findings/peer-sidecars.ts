@@ -4,16 +4,8 @@ import type { MeshKind } from '../../model/link.ts';
 import { truncateList } from '../../model/lists.ts';
 import { AMBIENT_TUNNEL_ADVICE, MESH_HINT_BY_KIND } from '../../model/mesh-advice.ts';
 import type { PeerSidecarsState } from '../../model/vocabulary.ts';
-import { hasConditionLasted, type TrackedConditionKey } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import type { CauseAndRemedy, FindingWithoutSeverity } from './finding.ts';
-
-/**
- * How long no sidecar must have answered. During the rollout that adds the sidecars, the first one
- * has nobody to query until the second pod has been replaced.
- */
-const UNANSWERED_FOR_MS = 120_000;
-const UNANSWERED: TrackedConditionKey = 'finding peer-sidecars-unreachable all';
 
 const CONNECTION_FAILURES: ReadonlySet<PeerResponse['kind']> = new Set([
   'reset',
@@ -36,16 +28,11 @@ export function getPeerSidecarsState(evaluation: Evaluation): PeerSidecarsState 
 }
 
 /** The failures point to the sidecars' port only while the server's own connections work. */
-export function listPeerSidecarSymptoms(evaluation: Evaluation): TrackedConditionKey[] {
-  const isInQuorum = evaluation.quorumStatus.inQuorum.kind === 'in';
-  return isInQuorum && getPeerSidecarsState(evaluation) === 'unreachable' ? [UNANSWERED] : [];
-}
-
 export function detectUnreachablePeerSidecars(
   evaluation: Evaluation,
 ): FindingWithoutSeverity | null {
-  if (listPeerSidecarSymptoms(evaluation).length === 0) return null;
-  if (!hasConditionLasted(evaluation.history, UNANSWERED, UNANSWERED_FOR_MS)) return null;
+  const isInQuorum = evaluation.quorumStatus.inQuorum.kind === 'in';
+  if (!isInQuorum || getPeerSidecarsState(evaluation) !== 'unreachable') return null;
   const { cause, remedy } = explainUnreachableSidecars(evaluation.sockets.mesh.kind);
   return {
     code: 'peer-sidecars-unreachable',

@@ -1,10 +1,11 @@
 import { formatDuration } from '../../model/duration.ts';
 import { formatFindingRemedy } from '../../model/finding-remedies.ts';
 import { formatNameList } from '../../model/lists.ts';
-import { hasConditionLasted, type TrackedConditionKey } from '../../quorum/conditions.ts';
+import type { TrackedConditionKey } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { getFreshServerStatus } from '../../quorum/local/server-faults.ts';
 import { formatPeerConnectionEvidence } from '../format.ts';
+import { hasSymptomLasted } from './durations.ts';
 import type { CauseAndRemedy, FindingWithoutSeverity, ProblemDetector } from './finding.ts';
 import { isReadyAndInQuorum } from './grace-period.ts';
 import { hasElectionMajority } from './peer-facts.ts';
@@ -77,8 +78,7 @@ function detectSyncingMembers(evaluation: Evaluation): FindingWithoutSeverity | 
   const syncing = peers.filter(
     ({ name, status }) =>
       status === 'syncing' &&
-      (quorumStatus.inQuorum.kind === 'out' ||
-        hasConditionLasted(history, `finding peer-missing ${name}`, history.persistMs)),
+      (quorumStatus.inQuorum.kind === 'out' || hasSymptomLasted(history, 'peer-missing', name)),
   );
   if (!isLocal && syncing.length === 0) return null;
   return {

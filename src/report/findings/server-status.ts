@@ -4,11 +4,7 @@ import type { FindingCode } from '../../model/findings.ts';
 import type { Observation } from '../../model/observation.ts';
 import type { ServerStatus } from '../../model/server-status.ts';
 import { formatRole, type MemberRole } from '../../model/vocabulary.ts';
-import {
-  hasConditionLasted,
-  isOneShotScan,
-  type TrackedConditionKey,
-} from '../../quorum/conditions.ts';
+import { isOneShotScan } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { toInQuorumFlag } from '../../quorum/local/in-quorum.ts';
 import { isServerFaultTheOnlyProblem } from '../../quorum/local/quorum-status.ts';
@@ -37,10 +33,6 @@ export const SERVER_STATUS_DETECTORS: readonly ProblemDetector[] = [
   detectUnusedQuorum,
   detectSrvrDisagreement,
 ];
-
-export function listRoleMismatchSymptoms(evaluation: Evaluation): TrackedConditionKey[] {
-  return findContradiction(evaluation) === null ? [] : ['finding srvr-disagrees role'];
-}
 
 function detectUnresponsiveServer({
   observation,
@@ -231,19 +223,9 @@ function detectUnusedQuorum({ observation }: Evaluation): FindingWithoutSeverity
   };
 }
 
-/**
- * How long the role that the server reports may contradict its TCP connections before this is
- * reported. Brief contradictions are normal during an election or a sync.
- */
-const DISAGREEMENT_MS = 15_000;
-
 function detectSrvrDisagreement(evaluation: Evaluation): FindingWithoutSeverity | null {
   const claim = findContradiction(evaluation);
-  if (
-    claim === null ||
-    !hasConditionLasted(evaluation.history, 'finding srvr-disagrees role', DISAGREEMENT_MS)
-  )
-    return null;
+  if (claim === null) return null;
   const { role, inQuorumByLinks: inQuorum } = evaluation.quorumStatus;
   return {
     code: 'srvr-disagrees',

@@ -5,60 +5,34 @@
 import { formatFindingRemedy } from '../../model/finding-remedies.ts';
 import { formatNameList } from '../../model/lists.ts';
 import type { ServerStatus } from '../../model/server-status.ts';
-import {
-  hasConditionLasted,
-  isOneShotScan,
-  type TrackedConditionKey,
-} from '../../quorum/conditions.ts';
+import { isOneShotScan, type TrackedConditionKey } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { getFreshServerStatus } from '../../quorum/local/server-faults.ts';
 import { formatPeer } from '../format.ts';
 import type { FindingWithoutSeverity } from './finding.ts';
 
-/** A restart or a failover explains each of these states for some seconds. */
-const LASTING_MS = 20_000;
-/** A server's stop risk also follows each restart of another member, until that member has recovered. */
-const LASTING_STOP_RISK_MS = 60_000;
-
-interface Symptom {
-  readonly afterMs: number;
-  readonly finding: FindingWithoutSeverity;
-}
-
-function toConditionKey({ finding }: Symptom): TrackedConditionKey {
-  return `finding ${finding.code} status`;
-}
-
-export function listStopRiskSymptoms(evaluation: Evaluation): TrackedConditionKey[] {
-  const symptoms = listSymptoms(evaluation).map(toConditionKey);
+export function listDataServerConditions(evaluation: Evaluation): TrackedConditionKey[] {
   const hasDataServer = evaluation.observation.asked.server?.status.replication !== undefined;
   return hasDataServer || evaluation.history.conditions.has('had-data-server')
-    ? [...symptoms, 'had-data-server']
-    : symptoms;
+    ? ['had-data-server']
+    : [];
 }
 
 /** A single scan cannot tell these states from a normal restart. `diagnose` has causes of its own for them. */
 export function detectStopRisks(evaluation: Evaluation): FindingWithoutSeverity[] {
-  const { history } = evaluation;
-  if (isOneShotScan(history)) return [];
-  return listSymptoms(evaluation)
-    .filter((symptom) => hasConditionLasted(history, toConditionKey(symptom), symptom.afterMs))
-    .map(({ finding }) => finding);
-}
-
-function listSymptoms(evaluation: Evaluation): Symptom[] {
+  if (isOneShotScan(evaluation.history)) return [];
   const status = getFreshServerStatus(evaluation.observation)?.status;
   if (status === undefined) return [];
   return [
     findBrokenReplication(status) ?? findStoppedDataServer(status, evaluation),
     findDownMembers(status, evaluation) ?? findUnsafeStop(status),
     findIncompleteStatus(status, evaluation),
-  ].filter((symptom) => symptom !== null);
+  ].filter((finding) => finding !== null);
 }
 
-function findBrokenReplication({ replication }: ServerStatus): Symptom | null {
+function findBrokenReplication({ replication }: ServerStatus): FindingWithoutSeverity | null {
   if (replication?.problem == null || replication.role === 'unknown') return null;
-  const finding: FindingWithoutSeverity = {
+  return {
     code: 'replication-broken',
     certainty: 'confirmed',
     summary: `The data server in this pod ${replication.problem}, so ${replication.role === 'primary' ? 'a failover would fail or lose writes' : 'it cannot take over from it'}.`,
@@ -67,16 +41,15 @@ function findBrokenReplication({ replication }: ServerStatus): Symptom | null {
       'A replica is still copying the data, cannot reach its primary, follows a former primary, or has a wrong replication password.',
     remedy: formatFindingRemedy('replication-broken'),
   };
-  return { afterMs: LASTING_MS, finding };
 }
 
 function findStoppedDataServer(
   { replication, failover }: ServerStatus,
   { history }: Evaluation,
-): Symptom | null {
+): FindingWithoutSeverity | null {
   const isOnlyVoterLeft = failover !== undefined && replication === undefined;
   if (!isOnlyVoterLeft || !history.conditions.has('had-data-server')) return null;
-  const finding: FindingWithoutSeverity = {
+  return {
     code: 'replication-broken',
     certainty: 'confirmed',
     summary: 'The data server in this pod has stopped, so the data has one copy less.',
@@ -84,13 +57,15 @@ function findStoppedDataServer(
     cause: 'The data server has crashed or cannot start, while the voter beside it keeps running.',
     remedy: "Read the log of the data server's container (kubectl logs --previous).",
   };
-  return { afterMs: LASTING_MS, finding };
 }
 
-function findDownMembers({ downPeers = [] }: ServerStatus, evaluation: Evaluation): Symptom | null {
+function findDownMembers(
+  { downPeers = [] }: ServerStatus,
+  evaluation: Evaluation,
+): FindingWithoutSeverity | null {
   if (downPeers.length === 0) return null;
   const names = formatNameList(downPeers.map((address) => formatPeer(evaluation, address)));
-  const finding: FindingWithoutSeverity = {
+  return {
     code: 'members-down',
     certainty: 'confirmed',
     summary: `The server regards these members as down: ${names}. Writes fail for any data that has too few replicas on the others.`,
@@ -99,14 +74,17 @@ function findDownMembers({ downPeers = [] }: ServerStatus, evaluation: Evaluatio
       'The members have stopped or are cut off. quorum-probe cannot see which members hold the replicas of which data, so it cannot tell whether writes fail.',
     remedy: formatFindingRemedy('members-down'),
   };
-  return { afterMs: LASTING_MS, finding };
 }
 
-function findUnsafeStop({ stopRisk, replication, failover }: ServerStatus): Symptom | null {
+function findUnsafeStop({
+  stopRisk,
+  replication,
+  failover,
+}: ServerStatus): FindingWithoutSeverity | null {
   const isExplained = failover?.primaries?.some(({ state }) => state === 'lost') === true;
   const risk = stopRisk ?? replication?.writeRisk ?? (isExplained ? null : failover?.activity);
   if (risk == null) return null;
-  const finding: FindingWithoutSeverity = {
+  return {
     code: 'stop-unsafe',
     certainty: 'confirmed',
     summary: `The ensemble may not survive the loss of this member, because ${risk}.`,
@@ -115,18 +93,20 @@ function findUnsafeStop({ stopRisk, replication, failover }: ServerStatus): Symp
       'Another member has failed or is still recovering, or the configuration leaves no spare member.',
     remedy: formatFindingRemedy('stop-unsafe'),
   };
-  return { afterMs: LASTING_STOP_RISK_MS, finding };
 }
 
 /** `server-login-rejected` already reports a request that the status marks as denied. */
-function findIncompleteStatus(status: ServerStatus, { settings }: Evaluation): Symptom | null {
+function findIncompleteStatus(
+  status: ServerStatus,
+  { settings }: Evaluation,
+): FindingWithoutSeverity | null {
   const { unreadRefusal, unreadStopRisk, replication, deniedRequest } = status;
   const unreadData =
     replication?.role === 'unknown' ? `the data server ${replication.problem}` : undefined;
   const gap = unreadRefusal ?? unreadStopRisk ?? unreadData;
   if (gap === undefined || deniedRequest !== undefined || status.state === 'unauthorized')
     return null;
-  const finding: FindingWithoutSeverity = {
+  return {
     code: 'server-status-incomplete',
     hasReducedSeverity: settings.isStatusOptional === true,
     certainty: 'confirmed',
@@ -135,5 +115,4 @@ function findIncompleteStatus(status: ServerStatus, { settings }: Evaluation): S
     cause: 'The login lacks a permission, or the server does not answer the request in time.',
     remedy: formatFindingRemedy('server-status-incomplete'),
   };
-  return { afterMs: LASTING_MS, finding };
 }

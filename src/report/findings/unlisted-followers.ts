@@ -2,16 +2,11 @@
 import { formatFindingRemedy } from '../../model/finding-remedies.ts';
 import type { Link } from '../../model/link.ts';
 import { formatNameList } from '../../model/lists.ts';
-import { hasConditionLasted, type TrackedConditionKey } from '../../quorum/conditions.ts';
 import { getConnectionsByPortName } from '../../quorum/connections/peer-connections.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { findMemberByAddress } from '../../quorum/members/resolve-members.ts';
 import { formatSocketEvidence } from '../format.ts';
 import type { FindingWithoutSeverity } from './finding.ts';
-
-/** A resize adds a server to the members' lists one pod at a time. */
-const LASTING_MS = 30_000;
-const UNLISTED: TrackedConditionKey = 'finding unlisted-followers links';
 
 /**
  * NAT or a replaced pod can give a listed member an unknown address. The addresses therefore count only if
@@ -35,14 +30,9 @@ function listUnlistedLinks(evaluation: Evaluation): Link[] {
   );
 }
 
-export function listUnlistedFollowerSymptoms(evaluation: Evaluation): TrackedConditionKey[] {
-  return listUnlistedLinks(evaluation).length > 0 ? [UNLISTED] : [];
-}
-
 export function detectUnlistedFollowers(evaluation: Evaluation): FindingWithoutSeverity | null {
   const links = listUnlistedLinks(evaluation);
-  if (links.length === 0 || !hasConditionLasted(evaluation.history, UNLISTED, LASTING_MS))
-    return null;
+  if (links.length === 0) return null;
   const addresses = [...new Set(links.flatMap(({ peer }) => peer ?? []))];
   return {
     code: 'unlisted-followers',
