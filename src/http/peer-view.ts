@@ -14,7 +14,7 @@ export const fingerprintPeerView = memoizeLast((report: Report): string =>
 );
 
 /**
- * Reduces a report to the fields that `collectors/peers.ts` reads, except for the timestamp. The
+ * Reduces a report to the fields that `collectors/peer-report.ts` reads, except for the timestamp. The
  * result has no counters or durations, so it changes only if the member's state changes.
  */
 function selectFieldsForPeers(report: Report): object {

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import * as z from 'zod';
-import { readMemberReport } from '../../src/collectors/peers.ts';
+import { readMemberReport } from '../../src/collectors/peer-report.ts';
 import type { MemberReport } from '../../src/model/evidence.ts';
 import { LINK_STATES } from '../../src/model/link.ts';
 import { HEALTH_VERDICTS, MEMBER_ROLES, SCHEMA_VERSION } from '../../src/model/vocabulary.ts';

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import type { Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
-import { PEER_REQUEST_LIMITS, queryPeers, readMemberReport } from '../../src/collectors/peers.ts';
+import { readMemberReport } from '../../src/collectors/peer-report.ts';
+import { PEER_REQUEST_LIMITS, queryPeers } from '../../src/collectors/peers.ts';
 import { serializePeerView } from '../../src/http/peer-view.ts';
 import type { PeerResponse } from '../../src/model/evidence.ts';
 import type { Report } from '../../src/model/report.ts';

@@ -5,7 +5,7 @@ import { stringify } from 'yaml';
 import { parseSocketToolOutput } from '../../src/cli/listings/listing.ts';
 import { parseBoundedJson } from '../../src/collectors/bounded.ts';
 import { readConnectFailures, readInboundClusters } from '../../src/collectors/envoy/clusters.ts';
-import { readMemberReport } from '../../src/collectors/peers.ts';
+import { readMemberReport } from '../../src/collectors/peer-report.ts';
 import { parseMembersFile } from '../../src/collectors/zookeeper/parse-members-file.ts';
 import { parseSrvr } from '../../src/collectors/zookeeper/srvr.ts';
 import { readConfigFile } from '../../src/config/config-file.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { collectStopEvidence } from '../../src/agent/stop-evidence.ts';
-import { parsePeerReportResponse } from '../../src/collectors/peers.ts';
+import { parsePeerReportResponse } from '../../src/collectors/peer-report.ts';
 import { NO_QUERY_RESULTS, type PeerResponse } from '../../src/model/evidence.ts';
 import { getQuorumPort, type Profile } from '../../src/model/profile.ts';
 import type { Report } from '../../src/model/report.ts';

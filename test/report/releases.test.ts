@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { readMemberReport } from '../../src/collectors/peers.ts';
+import { readMemberReport } from '../../src/collectors/peer-report.ts';
 import { formatEnsembleTable } from '../../src/commands/shared/ensemble-table.ts';
 import type { EnsembleTopology, EnsembleView } from '../../src/model/ensemble.ts';
 import type { PeerResponse } from '../../src/model/evidence.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { listObservers, listOtherMembers } from '../../../src/agent/current-members.ts';
-import { parsePeerReportResponse } from '../../../src/collectors/peers.ts';
+import { parsePeerReportResponse } from '../../../src/collectors/peer-report.ts';
 import { NO_QUERY_RESULTS, type QueryResults } from '../../../src/model/evidence.ts';
 import {
   createServerStatus,

@@ -4,7 +4,8 @@ import { listObservers, listOtherMembers } from '../../../src/agent/current-memb
 import { createElectionPortCheck } from '../../../src/agent/election-check.ts';
 import { pollPeers } from '../../../src/agent/peer-poller.ts';
 import { createPreStopCoordinator } from '../../../src/agent/stop-requests.ts';
-import { type PeerTarget, parsePeerReportResponse } from '../../../src/collectors/peers.ts';
+import { parsePeerReportResponse } from '../../../src/collectors/peer-report.ts';
+import type { PeerTarget } from '../../../src/collectors/peers.ts';
 import { parseMembersFile } from '../../../src/collectors/zookeeper/parse-members-file.ts';
 import { getBuiltInProfile } from '../../../src/config/values.ts';
 import { serializePeerView } from '../../../src/http/peer-view.ts';
