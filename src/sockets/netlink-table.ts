@@ -6,6 +6,7 @@ import {
   type SocketTable,
   usesPort,
 } from '../model/socket.ts';
+import { createListeningSocketStore } from './listener-store.ts';
 import type { NetlinkSocket } from './netlink.ts';
 import {
   createNetlinkClient,
@@ -20,7 +21,7 @@ import type {
   SocketTableReadRequest,
   WatchedPorts,
 } from './table.ts';
-import { createListeningSocketStore, createSocketTableBuilder } from './table-builder.ts';
+import { createSocketTableBuilder } from './table-builder.ts';
 import { createTimeSlicer, type TimeSliceOptions, type TimeSlicer } from './timing.ts';
 
 /**

@@ -1,16 +1,21 @@
 import {
   COMPLETE_SOCKET_SCAN,
   createTcpStateCounts,
-  formatFourTuple,
   KEEP_ALL_SOCKETS,
   type PortSocketCounts,
   type Socket,
-  type SocketRetentionFilter,
   type SocketTable,
   type TcpState,
 } from '../model/socket.ts';
 import { createPerClientConnectionCounter } from './client-counter.ts';
-import type { SocketTableBuilderOptions, SocketTableEntry, WatchedPorts } from './table.ts';
+import { createConnectionStore } from './connection-store.ts';
+import { createListeningSocketStore } from './listener-store.ts';
+import type {
+  AddResult,
+  SocketTableBuilderOptions,
+  SocketTableEntry,
+  WatchedPorts,
+} from './table.ts';
 
 const CLIENT_PORT = 1;
 const PEER_PORT = 2;
@@ -194,180 +199,5 @@ function createPortCounts(): MutablePortCounts {
     passthrough: { open: 0, timeWait: 0 },
     unreadBytes: 0,
     unackedBytes: 0,
-  };
-}
-
-/**
- * The result of adding a socket to the table: it was counted, it was skipped as a duplicate, or it
- * could not be parsed.
- */
-type AddResult = 'counted' | 'repeated' | { readonly unreadable: string };
-
-/**
- * The maximum number of listening sockets that are stored for each combination of port and uid. A
- * real server binds only a few addresses, so it stays below this limit.
- */
-const MAX_LISTENERS_PER_OWNER = 32;
-
-/**
- * Creates a store for listening sockets. It keeps up to `maxRows` on the monitored ports, and up to
- * `maxRows` more on all other ports together.
- */
-export function createListeningSocketStore(
-  maxRows: number,
-  { counted, peer, capture, markers }: WatchedPorts,
-) {
-  const watched = new Set([...counted, ...peer, ...capture, ...markers]);
-  const rows = new Map<string, Socket>();
-  const countByOwner = new Map<string, number>();
-  let others = 0;
-  let isTruncated = false;
-
-  function hasRoomFor({ local: { port }, owner }: Socket): boolean {
-    if (!watched.has(port)) {
-      others += 1;
-      return true;
-    }
-    const holder = `${port} ${owner.kind === 'uid' ? owner.uid : ''}`;
-    const held = countByOwner.get(holder) ?? 0;
-    const hasRoom = held < MAX_LISTENERS_PER_OWNER && rows.size - others < maxRows;
-    if (hasRoom) countByOwner.set(holder, held + 1);
-    else isTruncated = true;
-    return hasRoom;
-  }
-
-  return {
-    offer(row: SocketTableEntry): AddResult {
-      if (others >= maxRows && !watched.has(row.localPort)) return 'counted';
-      const socket = row.socket();
-      if (typeof socket === 'string') return { unreadable: socket };
-      const key = formatFourTuple(socket);
-      const twin = rows.get(key);
-      // Merge listeners with the same address and port by adding up their accept queues. For
-      // example, each Envoy worker thread has its own listening socket (SO_REUSEPORT).
-      if (twin !== undefined) rows.set(key, mergeListeners(twin, socket));
-      else if (hasRoomFor(socket)) rows.set(key, socket);
-      return 'counted';
-    },
-    /**
-     * Returns true if a listening socket on a monitored port was dropped because the store was
-     * full.
-     */
-    isTruncated: () => isTruncated,
-    rows: () => [...rows.values()],
-  };
-}
-
-function mergeListeners({ isIPv4Wildcard, ...listener }: Socket, twin: Socket): Socket {
-  return {
-    ...listener,
-    rxQueueBytes: listener.rxQueueBytes + twin.rxQueueBytes,
-    ...(isIPv4Wildcard && twin.isIPv4Wildcard && { isIPv4Wildcard }),
-  };
-}
-
-/**
- * The maximum number of sockets that a scan stores for unrelated processes on member-to-member
- * ports. A process is unrelated if its UID differs from those of the server and the mesh proxy. A
- * sample is enough to report such processes.
- */
-const MAX_FOREIGN_ROWS = 128;
-/**
- * The maximum number of connections that are stored for one member's IP address. The limit is
- * needed because many clients behind a proxy can share that address.
- */
-const MAX_ROWS_PER_MEMBER = 1_024;
-/**
- * The maximum number of sockets that a scan stores per remote address on the mesh proxy's ports,
- * such as 15006 in Istio. The limit leaves room for one member's peer connections and a few client
- * connections.
- */
-const MAX_CAPTURE_ROWS_PER_ADDRESS = 16;
-
-type Kind = 'member' | 'unknown' | 'foreign' | 'captured';
-
-/**
- * Creates a store for connections. Each category has its own size limit, so that a flood in one
- * category cannot displace the others:
- * - `member`: connections with cluster members.
- * - `unknown`: connections with other addresses.
- * - `foreign`: sockets of unrelated processes.
- * - `captured`: sockets on the mesh proxy's ports.
- */
-function createConnectionStore(maxRows: number, { uids, isMember }: SocketRetentionFilter) {
-  const unknownQuota = isMember === null ? 0 : Math.floor(maxRows / 4);
-  const quota: Record<Kind, number> = {
-    member: maxRows - unknownQuota,
-    unknown: unknownQuota,
-    foreign: MAX_FOREIGN_ROWS,
-    captured: Math.floor(maxRows / 2),
-  };
-  const rows = new Map<string, Socket>();
-  const exceedsMemberLimit = createAddressLimiter(MAX_ROWS_PER_MEMBER);
-  const exceedsCaptureLimit = createAddressLimiter(MAX_CAPTURE_ROWS_PER_ADDRESS);
-  let isTruncated = false;
-  let isCaptureFlooded = false;
-
-  function keep(row: SocketTableEntry, classify: (socket: Socket) => Kind): AddResult {
-    const socket = row.socket();
-    if (typeof socket === 'string') return { unreadable: socket };
-    const key = formatFourTuple(socket);
-    if (rows.has(key)) return 'repeated';
-    const kind = classify(socket);
-    if (quota[kind] > 0 && !(kind === 'member' && exceedsMemberLimit(row))) {
-      quota[kind] -= 1;
-      rows.set(key, socket);
-    } else if (kind === 'member' || kind === 'captured') isTruncated = true;
-    return 'counted';
-  }
-
-  /**
-   * Returns true if the socket belongs to the monitored server or its mesh proxy, or has no owner
-   * yet because no process has accepted it.
-   */
-  function isOwnedByServer(row: SocketTableEntry): boolean {
-    const queues = row.queues();
-    return typeof queues === 'string' || queues.uid < 0 || uids.has(queues.uid);
-  }
-
-  return {
-    offerPeerRow(row: SocketTableEntry): AddResult {
-      if (uids.size === 0 || isOwnedByServer(row)) {
-        return keep(row, ({ remote }) =>
-          isMember === null || isMember(remote.address) ? 'member' : 'unknown',
-        );
-      }
-      return quota.foreign > 0 ? keep(row, () => 'foreign') : 'counted';
-    },
-    offerCaptureRow(row: SocketTableEntry): AddResult {
-      if (!exceedsCaptureLimit(row)) return keep(row, () => 'captured');
-      isCaptureFlooded = true;
-      return 'counted';
-    },
-    /**
-     * Returns true if a size limit caused the scan to drop a connection that could affect the
-     * health verdict.
-     */
-    isTruncated: () => isTruncated,
-    /**
-     * Returns true if sockets on the mesh proxy's traffic redirection ports were dropped because
-     * one remote address had too many.
-     */
-    isCaptureFlooded: () => isCaptureFlooded,
-    rows: () => [...rows.values()],
-  };
-}
-
-/**
- * Returns a function that counts sockets by remote IP address. That function returns true once an
- * address has more than `limit` sockets.
- */
-function createAddressLimiter(limit: number): (row: SocketTableEntry) => boolean {
-  const seen = new Map<number, number>();
-  return (row) => {
-    const remote = row.remoteHash();
-    const before = seen.get(remote) ?? 0;
-    seen.set(remote, before + 1);
-    return before >= limit;
   };
 }

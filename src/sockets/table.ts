@@ -116,3 +116,9 @@ export interface SocketTableReadResult {
 }
 
 export type SocketReadMethod = 'proc' | 'netlink';
+
+/**
+ * The result of adding a socket to the table: it was counted, it was skipped as a duplicate, or it
+ * could not be parsed.
+ */
+export type AddResult = 'counted' | 'repeated' | { readonly unreadable: string };
