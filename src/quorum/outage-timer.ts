@@ -37,8 +37,10 @@ export function updateOutageTimer(
   );
   const latest = failures.at(-1);
   if (latest === undefined) return IDLE_OUTAGE_TIMER;
+  // Without the cap, two short elections after a long outage would count as another outage.
   const totalMs = failures.reduce(
-    (sum, { startMs, endMs }) => sum + endMs - Math.max(startMs, windowStartMs),
+    (sum, { startMs, endMs }) =>
+      sum + Math.min(endMs - Math.max(startMs, windowStartMs), UNBROKEN_MS),
     0,
   );
   const isFrequent = failures.length >= REPEATED.minFailures && totalMs >= REPEATED.minTotalMs;

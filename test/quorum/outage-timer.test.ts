@@ -25,6 +25,13 @@ for (const [history, periods, changes] of [
   ['failures that are far apart', [50, 200, 50, 200, 50, 400], []],
   ['repeated failures', [40, 10, 40, 10, 40, 200], [120, 200]],
   ['a failure during the recovery', [40, 10, 40, 10, 40, 50, 5, 200], [120, 255]],
+  ['a long failure before two short elections', [600, 100, 5, 85, 5, 200], [60, 600]],
+  ['a long failure before two slow elections', [600, 30, 30, 30, 30, 200], [60, 600, 700, 780]],
+  [
+    'a series of failures that become shorter',
+    [40, 10, 40, 10, 40, 50, 5, 50, 5, 50, 5, 50, 5, 50, 5, 200],
+    [120, 475],
+  ],
 ] as const) {
   test(`${history} ${changes.length === 0 ? 'is no outage' : `is an outage from ${changes.join(' to ')} s`}`, () => {
     assert.deepEqual(listChanges(periods), changes);
