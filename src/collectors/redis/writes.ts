@@ -109,10 +109,11 @@ async function mayEvictKeys(send: RedisCommandSender, policy: string): Promise<b
   return (policy.startsWith('volatile-') ? /\bexpires=[1-9]/ : /\bkeys=[1-9]/).test(keyspace);
 }
 
-/** Resolves to null before Redis 6.2, which does not count its errors. */
+/** Resolves to null before Redis 6.2, which does not count its errors, and if too many kinds of errors have ended the counting. */
 async function queryOomErrorCount(send: RedisCommandSender): Promise<number | null> {
   const [errors] = await send([['INFO', 'errorstats']]);
   if (typeof errors !== 'string' || !errors.includes('# Errorstats')) return null;
+  if (errors.includes('errorstat_ERRORSTATS_DISABLED')) return null;
   return parseCount(/^errorstat_OOM:count=(\d+)/m.exec(errors)?.[1]) ?? 0;
 }
 
