@@ -127,6 +127,8 @@ function readSharedQuorumValues(
   );
   return {
     primary: getField(report, 'quorum', 'primary') === true ? true : null,
+    primaryOf: readText(getField(report, 'quorum', 'primaryOf'), MAX_NAME_LENGTH),
+    votersStated: getField(report, 'quorum', 'votersStated') === true ? true : null,
     dataServer: readDataServer(getField(report, 'quorum', 'dataServer')),
     watchedPrimaries: primaries.isWhole ? primaries.entries : null,
     writeFaults: writeFaults.isWhole ? writeFaults.entries : null,

@@ -244,6 +244,7 @@ function resolveSharedSettings(
     evaluation: {
       ...parseOptions(settings, READINESS_OPTIONS),
       ...(isServerDefault && serverClientConfig === null && { isStatusOptional: true }),
+      ...(membersFile !== null && { hasMembersFile: true }),
       profile: ports === null ? profile : overridePorts(profile, ports),
       ensemble,
       podName,

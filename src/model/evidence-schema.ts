@@ -291,6 +291,10 @@ export const memberReportSchema = z.strictObject({
   leads: z.literal(true).optional(),
   /** Present if the peer's server accepts writes as the primary of the whole ensemble. */
   primary: z.literal(true).optional(),
+  /** The group whose writes the peer's data server accepts. */
+  primaryOf: printableTextSchema.optional(),
+  /** Present if the peer's voters are those of its running server. Earlier releases do not report it. */
+  votersStated: z.literal(true).optional(),
   /** The state of a data server in the peer's pod that replicates outside the quorum. */
   dataServer: z.strictObject({ role: z.enum(REPLICATION_ROLES), isSynced: z.boolean() }).optional(),
   /** The primaries whose failover the peer votes on. */

@@ -23,6 +23,8 @@ export const SHARED_QUORUM_FIELDS = [
   'dataServer',
   'watchedPrimaries',
   'writeFaults',
+  'primaryOf',
+  'votersStated',
 ] as const;
 
 type FieldName = (typeof SHARED_QUORUM_FIELDS)[number];

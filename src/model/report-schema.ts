@@ -526,6 +526,15 @@ export const reportSchema = z
         .literal(true)
         .optional()
         .describe('Present if the server accepts writes as the primary of the whole ensemble.'),
+      primaryOf: text
+        .optional()
+        .describe("The monitored group whose writes this pod's data server accepts."),
+      votersStated: z
+        .literal(true)
+        .optional()
+        .describe(
+          'Present if the server runs, and the list of voters comes from its status or from its configuration file.',
+        ),
       writeFaults: list(oneOf(OUTAGE_REASONS))
         .optional()
         .describe("This member's faults that block writes only if all members have them."),

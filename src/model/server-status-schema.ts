@@ -35,6 +35,7 @@ export const serverStatusSchema = z.strictObject({
     .strictObject({ code: z.enum(REFUSAL_CODES), reason: printableTextSchema })
     .optional(),
   stopRisk: printableTextSchema.nullable(),
+  isStopRiskRoutine: z.boolean().optional(),
   unreadStopRisk: printableTextSchema.optional(),
   isPermissionMissing: z.boolean().optional(),
   redundancy: z.enum(REDUNDANCY_LEVELS).optional(),
@@ -44,6 +45,8 @@ export const serverStatusSchema = z.strictObject({
       problem: printableTextSchema.nullable(),
       isDenied: z.boolean().optional(),
       group: printableTextSchema.optional(),
+      watchedGroup: printableTextSchema.optional(),
+      isNamedPrimary: z.boolean().optional(),
       isPersistent: z.boolean().optional(),
       needsManualFailover: z.boolean().optional(),
       openSlots: z.array(countSchema).optional(),
@@ -59,6 +62,8 @@ export const serverStatusSchema = z.strictObject({
       // Only the folders that release 0.4.0 saved have this field.
       command: printableTextSchema.optional(),
       ports: z.array(countSchema).max(MAX_SERVER_MEMBERS),
+      obstacles: z.array(printableTextSchema).max(MAX_SERVER_MEMBERS).optional(),
+      knownVoters: countSchema.optional(),
       primaries: z.array(watchedPrimarySchema).max(MAX_SERVER_MEMBERS).optional(),
     })
     .optional(),

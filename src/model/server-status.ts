@@ -84,6 +84,13 @@ export interface Replication {
   readonly isDenied?: boolean | undefined;
   /** The system's own name for a primary together with its replicas. */
   readonly group?: string | undefined;
+  /** The group of a primary whose voter watches several groups. `group` is then absent. */
+  readonly watchedGroup?: string | undefined;
+  /**
+   * Whether the voter in the same pod sends clients to this server or to another working one. It is read
+   * only for a primary that rejects writes, or whose voter watches several groups.
+   */
+  readonly isNamedPrimary?: boolean | undefined;
   /** Whether a primary writes its data to disk before it exits. Absent if that was not read. */
   readonly isPersistent?: boolean | undefined;
   /** True if no synced replica would take over from this primary by itself. */
@@ -119,6 +126,10 @@ export interface Failover {
   /** The ports of the primaries, which may differ from those in the profile. */
   readonly ports: readonly number[];
   readonly primaries?: readonly WatchedPrimary[] | undefined;
+  /** One clause for each working primary that no replica could take over from. */
+  readonly obstacles?: readonly string[] | undefined;
+  /** The number of voters that this voter counts, including itself. Present only if it cannot reach all of them. */
+  readonly knownVoters?: number | undefined;
 }
 
 /** The local server's own status, in the same form for every system. A field is null if the server does not report it. */
@@ -141,6 +152,8 @@ export interface ServerStatus {
   readonly connectionRefusal?: { readonly code: RefusalCode; readonly reason: string } | undefined;
   /** Explains why stopping this server would cause an outage even if a majority of the voters remained. */
   readonly stopRisk: string | null;
+  /** True if the `stopRisk` is a part of normal operation, so that it holds a stop but is no fault. */
+  readonly isStopRiskRoutine?: boolean | undefined;
   /** Present if the server answered, but withheld what would show a `stopRisk`. The clause says what is missing. */
   readonly unreadStopRisk?: string | undefined;
   /** True if `unreadStopRisk` is due to a permission that the login lacks. */

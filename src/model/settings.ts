@@ -128,6 +128,8 @@ export interface EvaluationSettings {
    * configured. A denied request is then only a note, because the user has not asked for it.
    */
   readonly isStatusOptional?: boolean;
+  /** True if `ensemble` comes from the server's own configuration file. */
+  readonly hasMembersFile?: boolean;
   /** Says why the members file cannot be used yet. Nothing is evaluated until it can. */
   readonly missingMembersFile?: string | undefined;
   readonly service: ServiceName;

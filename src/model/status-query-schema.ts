@@ -128,6 +128,12 @@ const rule = z.strictObject(
         "The fixed code of this rule's warning. It decides whether writes count as failing, and which reason the alert has.",
       ),
     stopRisk: text.optional().describe('Explains why the server must not be stopped now.'),
+    routine: z
+      .boolean()
+      .optional()
+      .describe(
+        "Whether this rule's stopRisk is a part of normal operation. It then holds a stop, but causes no finding.",
+      ),
     noQuorum: text
       .optional()
       .describe(

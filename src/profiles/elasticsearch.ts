@@ -33,6 +33,8 @@ const SHARD_RULES: HttpStatusQuery['rules'] = [
   ...Object.entries(SHARD_ACTIVITY).map(([counter, stopRisk]) => ({
     when: { [`health.json.${counter}`]: '[1-9][0-9]*' },
     stopRisk,
+    // A relocating shard stays active (`ClusterShardHealth`), and a healthy cluster rebalances at any time.
+    ...(counter === 'relocating_shards' && { routine: true }),
   })),
   {
     when: { 'health.json.timed_out': 'true' },

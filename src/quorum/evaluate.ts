@@ -51,7 +51,7 @@ import type { StateBetweenScans } from './state.ts';
 /** The server's sockets and the members that they are matched with. It does not say which connections work. */
 type MatchedScan = Pick<
   QuorumEvaluationInput,
-  'settings' | 'voterSource' | 'observation' | 'sockets' | 'members'
+  'settings' | 'voterSource' | 'configuredEnsemble' | 'observation' | 'sockets' | 'members'
 >;
 
 /**
@@ -96,7 +96,6 @@ function evaluateScan(
     silences,
     counterSamples: previous.counterSamples,
     peers,
-    configuredEnsemble: configured.ensemble,
     voterListDifference: compareVoterLists(configured, scan.settings.ensemble),
     addressHistory: updateAddressHistory(previous.addressHistory, scan.members),
     traffic: updatePeerTrafficTotals(previous.traffic, scan),
@@ -132,6 +131,7 @@ function matchSocketsWithMembers(
   const members = resolveMembers(ensemble, names, podName, serverSockets.podAddresses);
   return {
     settings,
+    configuredEnsemble: configured.ensemble,
     voterSource: ensemble === configured.ensemble ? 'configuration' : 'server',
     observation,
     sockets: replaceServiceIpsWithPodIps(serverSockets, members, profile),

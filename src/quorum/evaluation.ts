@@ -1,6 +1,5 @@
 import type { Readiness } from '../model/readiness.ts';
 import type { KernelTcpCounters } from '../model/report.ts';
-import type { Ensemble } from '../model/settings.ts';
 import type { SocketTable } from '../model/socket.ts';
 import type { HeartbeatsByPeer, PeerHeartbeatOutage } from './connections/heartbeat.ts';
 import type { QuorumRuleInput } from './connections/quorum-peers.ts';
@@ -42,11 +41,6 @@ export interface PeerNetworkHistory {
  * these conclusions.
  */
 export interface Evaluation extends QuorumRuleInput, PeerNetworkHistory, EnsembleEvaluation {
-  /**
-   * The members in the sidecar's own configuration. They can differ from the members that the local
-   * server reports.
-   */
-  readonly configuredEnsemble: Ensemble;
   readonly voterListDifference: VoterListDifference | null;
   readonly table: SocketTable;
   readonly quorumStatus: QuorumStatus;

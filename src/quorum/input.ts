@@ -1,6 +1,6 @@
 import type { Link, ServerSockets } from '../model/link.ts';
 import type { Observation } from '../model/observation.ts';
-import type { EvaluationSettings } from '../model/settings.ts';
+import type { Ensemble, EvaluationSettings } from '../model/settings.ts';
 import type { Address } from '../model/socket.ts';
 import type { ConditionTracker } from './conditions.ts';
 import type { Member } from './members/resolve-members.ts';
@@ -50,6 +50,11 @@ export interface QuorumEvaluationInput {
    */
   readonly settings: EvaluationSettings;
   readonly voterSource: 'server' | 'configuration';
+  /**
+   * The members in the sidecar's own configuration. They can differ from the members that the local
+   * server reports.
+   */
+  readonly configuredEnsemble: Ensemble;
   readonly observation: Observation;
   readonly sockets: ServerSockets;
   readonly members: readonly Member[];

@@ -27,7 +27,10 @@ export function findBlockedWrites(
     return fails === 'always' || isSharedByAllMembers(evaluation, reason);
   });
   return {
-    reason: blocking === undefined || isCutOff(evaluation.quorumStatus) ? null : blocking.reason,
+    reason:
+      blocking === undefined || isCutOff(evaluation, evaluation.quorumStatus)
+        ? null
+        : blocking.reason,
     memberFaults: effects.flatMap(({ fails, reason }) =>
       fails === 'on-all-members' ? reason : [],
     ),

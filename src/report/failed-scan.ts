@@ -102,7 +102,7 @@ function buildUnknownFields(
   since: string | null,
 ) {
   // An outdated claim to be the primary would look like a split brain after the next election.
-  const { primary: _, ...quorum } = seen.quorum;
+  const { primary: _primary, primaryOf: _group, ...quorum } = seen.quorum;
   return {
     role: 'unknown',
     inQuorum: null,

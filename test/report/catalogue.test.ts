@@ -13,6 +13,7 @@ import { elasticsearch } from '../../src/profiles/elasticsearch.ts';
 import { etcd } from '../../src/profiles/etcd.ts';
 import { redisCluster } from '../../src/profiles/redis-cluster.ts';
 import { redisSentinel } from '../../src/profiles/redis-sentinel.ts';
+import { zookeeper } from '../../src/profiles/zookeeper.ts';
 import { describeProxy } from '../agent/sample-proxy.ts';
 import {
   buildTable,
@@ -357,15 +358,10 @@ const CASES: Readonly<Record<FindingCode, () => Report | Promise<Report>>> = {
     });
   },
   'split-brain-risk': () => {
-    const ensemble = listByAddress(POD, ...PEERS, '10.96.9.1', '10.96.9.2');
-    const resized = scanOnce(
-      member(PEER, 'other'),
-      { ensemble, podName: PEER },
-      { podAddresses: [PEER] },
-    );
-    return scanSockets(LEADER, {
-      asked: peers([silent(0, 0)], new Map([[PEER, answered(resized)]])),
-    });
+    const lists = [[...ADDRESSES, '10.0.0.4', '10.0.0.5']];
+    const ensemble = startEnsemble(zookeeper, { lists, settings: { hasMembersFile: true } });
+    ensemble.run(2, [{}, {}, {}]);
+    return ensemble.getReport(0);
   },
   'client-connection-limit': () => scanSockets([...MESHED, ...passthroughClients(60)]),
   'cannot-join-leader': () => scanSockets(LOOKING, { asked: createSecondLeaderStep().asked ?? {} }),

@@ -31,6 +31,7 @@ interface Fault {
   readonly pods: Pods;
   readonly before?: Pods;
   readonly lists?: (readonly string[])[];
+  readonly settings?: { readonly hasMembersFile: boolean };
   readonly closedElectionPorts?: readonly string[];
 }
 
@@ -120,6 +121,7 @@ const FAULTS: Readonly<Record<StopCheckName, readonly Fault[] | string>> = {
       finding: 'split-brain-risk',
       profile: zookeeper,
       pods: [SAME_DATA, SAME_DATA, SAME_DATA],
+      settings: { hasMembersFile: true },
       lists: [ADDRESSES, ADDRESSES, [...ADDRESSES, '10.0.0.4', '10.0.0.5']],
     },
   ],

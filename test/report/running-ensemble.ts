@@ -1,4 +1,5 @@
 /** Runs three sidecars' evaluations side by side. They read each other's reports in the format of the wire. */
+
 import assert from 'node:assert/strict';
 import { collectStopEvidence } from '../../src/agent/stop-evidence.ts';
 import { parsePeerReportResponse } from '../../src/collectors/peer-report.ts';
@@ -16,6 +17,7 @@ import {
   type ServerStatus,
   type WatchedPrimary,
 } from '../../src/model/server-status.ts';
+import type { EvaluationSettings } from '../../src/model/settings.ts';
 import type { Socket } from '../../src/model/socket.ts';
 import { computeClusterQuorumState } from '../../src/quorum/ensemble/quorum-model.ts';
 import { buildEnsembleView } from '../../src/quorum/ensemble/view.ts';
@@ -60,10 +62,18 @@ function listSockets(profile: Profile, pods: Pods, self: number): Socket[] {
 
 export function startEnsemble(
   profile: Profile,
-  { lists = [ADDRESSES] as (readonly string[])[] } = {},
+  {
+    lists = [ADDRESSES] as (readonly string[])[],
+    settings = {} as Partial<EvaluationSettings>,
+  } = {},
 ) {
   const scans = ADDRESSES.map((podName, index) =>
-    startScans({ profile, podName, ensemble: listByAddress(...(lists[index] ?? ADDRESSES)) }),
+    startScans({
+      profile,
+      podName,
+      ensemble: listByAddress(...(lists[index] ?? ADDRESSES)),
+      ...settings,
+    }),
   );
   let nowMs = 0;
   let reports: (Report | null)[] = [];

@@ -67,12 +67,18 @@ function parseMaster(entry: RedisReply): MonitoredMaster[] {
   const primary: WatchedPrimary = {
     group: formatMasterName(name),
     id: /^\w{1,40}$/.exec(getValue('runid') ?? '')?.[0] ?? '',
-    address: `${extractHost(getValue('ip')) ?? '?'}:${port}`.slice(-MAX_ADDRESS_LENGTH),
+    address: readInstanceAddress(entry),
     state: isReplaced ? 'unsettled' : readMasterState(entry),
   };
   const isDown = flags.includes('o_down') && !isReplaced;
   const counts = { knownReplicas, knownSentinels, requiredSentinels };
   return [{ name, port, flags: flags.split(','), primary, isDown, ...counts }];
+}
+
+/** Returns the address of a master or a replica in a sentinel's list. */
+export function readInstanceAddress(entry: RedisReply): string {
+  const host = extractHost(readMapValue(entry, 'ip')) ?? '?';
+  return `${host}:${parseCount(readMapValue(entry, 'port')) ?? '?'}`.slice(-MAX_ADDRESS_LENGTH);
 }
 
 function readMasterState(entry: RedisReply): WatchedPrimary['state'] {

@@ -1,5 +1,5 @@
 import { parseCount } from '../../model/numbers.ts';
-import { createServerStatus, type ServerStatus } from '../../model/server-status.ts';
+import { createServerStatus, isReadable, type ServerStatus } from '../../model/server-status.ts';
 import type { ServerStatusAdapter } from '../server/adapter.ts';
 import {
   convertUnexpectedReplyToStatus,
@@ -8,6 +8,7 @@ import {
   type RedisCommandSender,
   testNewRedisConnection,
 } from './adapter.ts';
+import { createMasterIdentifier } from './master-identity.ts';
 import {
   describeFailover,
   formatMasterName,
@@ -16,8 +17,16 @@ import {
 } from './monitored-masters.ts';
 import { queryMonitoredServer, type ReplicaCounts } from './monitored-server.ts';
 import { describeUnreadReplication } from './replication.ts';
-import { getRedisErrorCode, type RedisReply, readMapValue } from './resp.ts';
+import { getRedisErrorCode, type RedisReply } from './resp.ts';
+import { createReplicaSurvey } from './sentinel-replicas.ts';
 import { createErrorCounter } from './writes.ts';
+
+/** The results of a sentinel's query that the query of its Redis server needs. */
+interface SentinelKnowledge {
+  masters: readonly MonitoredMaster[] | null;
+  replicas: ReplicaCounts | null;
+  group?: string;
+}
 
 /**
  * Creates an adapter that also asks the Redis server in the same pod. A sentinel's own view of a replica
@@ -29,10 +38,12 @@ export function createSentinelAdapter(
   const sentinel = createRedisClient();
   const redis = createRedisClient();
   const hasNewErrors = createErrorCounter(clock);
+  const identifyMaster = createMasterIdentifier();
+  const survey = createReplicaSurvey(clock);
   return {
     async query(target) {
       const { dataServer } = target;
-      const known: { replicas: ReplicaCounts | null; group?: string } = { replicas: null };
+      const known: SentinelKnowledge = { masters: null, replicas: null };
       const status = await queryRedis(sentinel, target, async (send) => {
         const [list, info] = await send([
           ['SENTINEL', 'MASTERS'],
@@ -40,19 +51,25 @@ export function createSentinelAdapter(
         ]);
         const masters = parseMasters(list);
         if (masters === null) return convertUnexpectedReplyToStatus('SENTINEL MASTERS', list);
+        known.masters = masters;
         const [master, second] = masters;
         if (dataServer !== undefined && master !== undefined && second === undefined) {
-          known.replicas = await countReplicas(send, master);
+          known.replicas = await survey.count(send, master);
           if (/^[!-~]{1,128}$/.test(master.name)) known.group = master.name;
         }
-        return await queryQuorum(send, masters, info);
+        return await queryQuorum(send, masters, info, await survey.listObstacles(send, masters));
       });
       if (dataServer === undefined) return { status, srvr: null };
       // Redis can be a working master although its sentinel has failed, so it is asked in any case.
-      const { replicas, ...group } = known;
-      const data = await queryRedis(redis, { ...target, ...dataServer }, (send) =>
-        queryMonitoredServer(send, replicas, hasNewErrors),
-      );
+      const { masters, replicas, ...group } = known;
+      const data = await queryRedis(redis, { ...target, ...dataServer }, async (send) => {
+        const server = await queryMonitoredServer(send, replicas, hasNewErrors);
+        const identity = await identifyMaster(send, server, masters);
+        return {
+          ...server,
+          replication: server.replication && { ...server.replication, ...identity },
+        };
+      });
       const replication = { ...(data.replication ?? describeUnreadReplication(data)), ...group };
       return {
         status: {
@@ -64,10 +81,16 @@ export function createSentinelAdapter(
         srvr: null,
       };
     },
-    async testNewConnection(target, { replication }) {
-      if (target.dataServer === undefined) return null;
-      const isAnswering = replication !== undefined && replication.role !== 'unknown';
-      return await testNewRedisConnection({ ...target, ...target.dataServer }, isAnswering);
+    async testNewConnection(target, latest) {
+      const role = latest.replication?.role ?? 'unknown';
+      const [own, data = null] = await Promise.all([
+        testNewRedisConnection(target, isReadable(latest)),
+        target.dataServer &&
+          testNewRedisConnection({ ...target, ...target.dataServer }, role !== 'unknown'),
+      ]);
+      // A master's refusal blocks writes by itself, whereas clients can ask any sentinel for the master.
+      if (own === null || (data !== null && role !== 'replica')) return data;
+      return { code: 'member-refuses-connections', reason: `${own.reason} on the sentinel port` };
     },
     close() {
       sentinel.close();
@@ -76,25 +99,11 @@ export function createSentinelAdapter(
   };
 }
 
-/** A sentinel lists every replica that it has ever seen, so its reply could exceed the size limit. */
-const MAX_LISTED_REPLICAS = 64;
-
-async function countReplicas(
-  send: RedisCommandSender,
-  { name, knownReplicas }: MonitoredMaster,
-): Promise<ReplicaCounts> {
-  const isListUseful = knownReplicas > 1 && knownReplicas <= MAX_LISTED_REPLICAS;
-  const [list] = isListUseful ? await send([['SENTINEL', 'REPLICAS', name]]) : [];
-  if (!Array.isArray(list)) return { working: knownReplicas, candidates: null };
-  const working = list.filter((entry) => readMapValue(entry, 'flags') === 'slave');
-  const candidates = working.filter((entry) => readMapValue(entry, 'slave-priority') !== '0');
-  return { working: working.length, candidates: candidates.length };
-}
-
 async function queryQuorum(
   send: RedisCommandSender,
   masters: readonly MonitoredMaster[],
   info: RedisReply | undefined,
+  obstacles: readonly string[],
 ): Promise<ServerStatus> {
   if (masters.length === 0)
     return createServerStatus('unknown', { reason: 'the sentinel does not monitor a master' });
@@ -109,7 +118,14 @@ async function queryQuorum(
   const lost = masters.find((_, index) => usable[index] === null);
   const problem =
     lost === undefined ? null : `${describeRequirement(lost)}, but fewer than that are reachable`;
-  const failover = describeFailover(masters);
+  const incomplete = masters.flatMap(({ knownSentinels }, index) =>
+    (usable[index] ?? 0) < knownSentinels ? knownSentinels : [],
+  );
+  const failover = {
+    ...describeFailover(masters),
+    ...(obstacles.length > 0 && { obstacles }),
+    ...(incomplete.length > 0 && { knownVoters: Math.max(...incomplete) }),
+  };
   if (usable.every((count) => count === null))
     return createServerStatus('not-serving', { reason: problem, failover });
   const atRisk = masters.find(

@@ -78,11 +78,13 @@ export function deriveStatusFromHttpResponses(
   if (state !== 'serving') return createServerStatus(state, { ...common, reason });
   const leaderEntry = entries.find(({ id }) => id !== null && id === leaderId);
   const redundancy = readRedundancy(query, responses);
+  const risks = rules.filter(({ stopRisk }) => stopRisk !== undefined);
   const activeVoters = readActiveVoters(query, responses);
   return createServerStatus(state, {
     ...describeRefusal(rules),
     ...(!rules.some(getRefusalCode) && describeUnreadRefusal(query, responses, budget)),
-    stopRisk: rules.find((rule) => rule.stopRisk !== undefined)?.stopRisk ?? null,
+    stopRisk: risks[0]?.stopRisk ?? null,
+    ...(risks.length > 0 && risks.every(({ routine }) => routine) && { isStopRiskRoutine: true }),
     ...describeUnreadStopRisk(query, responses, budget),
     ...(redundancy !== undefined && { redundancy }),
     ...(query.members?.rejoinsWithoutVote && members === null && { areVotesUnread: true }),

@@ -1,5 +1,6 @@
 import { toVerdictChangeKey } from '../../model/agent-view.ts';
 import { FINDING_SEVERITIES } from '../../model/findings.ts';
+import { hashText } from '../../model/hash.ts';
 import { OUTAGE_REASONS } from '../../model/outage-reasons.ts';
 import type { PeerReport } from '../../model/report.ts';
 import {
@@ -83,8 +84,14 @@ export const memberMetrics: readonly MetricDefinition[] = [
   ),
   defineGauge(
     'quorum_probe_primary',
-    'Whether the server accepts writes as the primary of the whole ensemble: a leader in a quorum, a standalone server or a primary data server. Always 0 in a system with shards.',
+    'Whether the server accepts writes as the primary of the whole ensemble: a leader in a quorum, a standalone server or a primary data server. Always 0 in a system with shards, and with --ensemble-size 1. If several groups are monitored, it is 1 only while a peer accepts the writes of the same group.',
     ({ report }) => report.quorum.primary === true,
+  ),
+  defineGauge(
+    'quorum_probe_primary_group',
+    'A positive hash of the name of the monitored group whose writes the data server accepts, or 0. Two members with the same positive value have a split brain.',
+    ({ report: { quorum } }) =>
+      quorum.primaryOf === undefined ? 0 : 1 + hashText(quorum.primaryOf),
   ),
   defineGauge(
     'quorum_probe_bootstrap',

@@ -17,7 +17,7 @@ import {
   mayHaveHungBeforeFirstScan,
 } from '../local/server-faults.ts';
 import { listLostPrimaries } from '../local/watched-primaries.ts';
-import { isEnsemblePrimary } from '../local/writer.ts';
+import { describeLocalWriter } from '../local/writer.ts';
 import {
   getCustomQuorumDefinition,
   listObserverNames,
@@ -202,13 +202,15 @@ export function describeLocalVote(
     replication,
     failover,
   } = server?.status ?? {};
+  const hasServerList = input.voterSource === 'server' || settings.hasMembersFile === true;
   const hasJoined = role === 'leader' || role === 'learner';
   const isAtRisk =
     (hasJoined && isElectionPortClosed(input)) || listLostPrimaries(input).length > 0;
   return {
     evidence: findVoteEvidence(input, status),
     ...(isAtRisk && { atRisk: true }),
-    ...(isEnsemblePrimary(input, status) && { primary: true }),
+    ...describeLocalWriter(input, status),
+    ...(hasServerList && role !== 'absent' && { votersStated: true }),
     ...(replication && {
       dataServer: { role: replication.role, isSynced: replication.problem === null },
     }),

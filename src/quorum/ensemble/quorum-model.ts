@@ -59,6 +59,7 @@ export interface ClusterQuorumState extends EnsembleFacts {
   readonly margin: number | null;
   /** Like `margin`, but without the voters whose state is unknown. */
   readonly minMargin: number | null;
+  /** Only the servers' own lists count, because the configuration of a sidecar can be outdated. */
   readonly splitBrainRisk: SplitBrainRisk | null;
 }
 
@@ -96,7 +97,9 @@ export function computeClusterQuorumState(
     unknownVoters,
     margin: unknownVoters > 0 ? null : minMargin,
     minMargin,
-    splitBrainRisk: findSplitBrainRisk(listOwnVoterLists(members)),
+    splitBrainRisk: findSplitBrainRisk(
+      listOwnVoterLists(members).filter(({ member }) => view.reports.get(member)?.votersStated),
+    ),
   };
 }
 

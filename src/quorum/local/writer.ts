@@ -1,51 +1,113 @@
 /** Decides whether the local server is the one that takes the clients' writes. */
-import { holdsShards } from '../../model/profile.ts';
+import type { MemberReport } from '../../model/evidence.ts';
+import type { SharedQuorumFields } from '../../model/member-report.ts';
+import { holdsShards, listOptionalDataPorts } from '../../model/profile.ts';
+import type { ServerStatus } from '../../model/server-status.ts';
 import type { QuorumEvaluationInput } from '../input.ts';
 import type { QuorumStatus } from './quorum-status.ts';
+import { areRivalWriters, readWriterClaim } from './rival-writers.ts';
 import { getFreshServerStatus, isLeaderByServerStatus } from './server-faults.ts';
 
 /** A member that is cut off does not speak for the ensemble, because the others may have replaced it. */
-export function isCutOff({ inQuorumByLinks, isolation }: QuorumStatus): boolean {
-  return inQuorumByLinks.kind === 'out' || isolation.kind === 'isolated';
+export function isCutOff(
+  input: QuorumEvaluationInput,
+  { inQuorumByLinks, isolation, fault }: QuorumStatus,
+): boolean {
+  if (inQuorumByLinks.kind !== 'out' && isolation.kind !== 'isolated') return false;
+  const hasVoterFailed = fault === 'not-running' || fault === 'port-closed' || fault === 'hung';
+  const replication = getFreshServerStatus(input.observation)?.status.replication;
+  if (!hasVoterFailed || replication === undefined) return true;
+  // The connections of a failed voter say nothing about the data server beside it, but the replicas do.
+  const isFollowed = replication.role === 'primary' && replication.problem === null;
+  return !isFollowed && !areAllPeersReplicas(input);
 }
 
 /** Returns true if no other member takes the writes of this member's ensemble or shard. */
-export function isOnlyWriter(input: QuorumEvaluationInput, { role }: QuorumStatus): boolean {
+export function isOnlyWriter(input: QuorumEvaluationInput, { role, fault }: QuorumStatus): boolean {
   const status = getFreshServerStatus(input.observation)?.status;
   const dataRole = status?.replication?.role ?? 'unknown';
-  if (dataRole !== 'unknown') return dataRole === 'primary';
-  // The last known member list outlives a server that no longer states its role.
+  if (dataRole === 'replica' || dataRole === 'unassigned') return false;
   if (holdsShards(input.settings.profile.quorum))
-    return status?.members?.some(({ self, voter }) => self && voter) === true;
-  if (status?.replication !== undefined) return areAllPeersReplicas(input);
-  return role === 'leader' || role === 'standalone' || isLeaderByServerStatus(input) === true;
+    return dataRole === 'primary' || isListedAsShardPrimary(input, status);
+  if (status?.replication === undefined)
+    return role === 'leader' || role === 'standalone' || isLeaderByServerStatus(input) === true;
+  if (fault === 'wrong-primary') return false;
+  if (dataRole === 'unknown') return areAllPeersReplicas(input) || isNamedByAddress(input, status);
+  // A former primary keeps its role until it has loaded its data and the voters have demoted it.
+  return status.replication.isNamedPrimary ?? !hasSuccessor(input, status);
 }
 
-function areAllPeersReplicas({ observation }: QuorumEvaluationInput): boolean {
+function listPeerReports({ observation }: QuorumEvaluationInput): MemberReport[] {
   const responses = [...(observation.asked.peers?.answer.answers.values() ?? [])];
+  return responses.flatMap((one) => (one.kind === 'answered' ? one.report : []));
+}
+
+function areAllPeersReplicas(input: QuorumEvaluationInput): boolean {
+  const replicas = listPeerReports(input).filter(
+    ({ dataServer }) => dataServer?.role === 'replica',
+  );
   return (
-    responses.length > 0 &&
-    responses.every((one) => one.kind === 'answered' && one.report.dataServer?.role === 'replica')
+    replicas.length > 0 && replicas.length === input.observation.asked.peers?.answer.answers.size
   );
 }
 
+function hasSuccessor(input: QuorumEvaluationInput, status: ServerStatus): boolean {
+  const claim = readWriterClaim({ ...status, refusal: undefined });
+  return listPeerReports(input).some((peer) => areRivalWriters(claim, peer));
+}
+
+/** Lists the names and addresses by which other servers and sidecars may know this member. */
+function listOwnHosts({ members, sockets }: QuorumEvaluationInput): string[] {
+  return [...members.flatMap(({ self, name }) => (self ? name : [])), ...sockets.podAddresses];
+}
+
+function isNamedByAddress(input: QuorumEvaluationInput, { failover }: ServerStatus): boolean {
+  const ports = listOptionalDataPorts(input.settings.profile);
+  const own = listOwnHosts(input).flatMap((host) => ports.map((port) => `${host}:${port}`));
+  return failover?.primaries?.some(({ address }) => own.includes(address)) === true;
+}
+
+/** If a server no longer states its role, the lists of the working peers or its own last list show it. */
+function isListedAsShardPrimary(
+  input: QuorumEvaluationInput,
+  status: ServerStatus | undefined,
+): boolean {
+  const peers = listPeerReports(input).filter(
+    ({ votersStated, evidence }) => votersStated && evidence === 'server',
+  );
+  const own = listOwnHosts(input);
+  if (peers.length > 0)
+    return peers.every(({ voters }) => voters?.some((name) => own.includes(name)));
+  return status?.members?.some(({ self, voter }) => self && voter) ?? input.size === 1;
+}
+
+/** `--ensemble-size 1` declares that the server shares no data with the other pods. */
+function isIndependent({ configuredEnsemble, size }: QuorumEvaluationInput): boolean {
+  return configuredEnsemble.kind === 'size' && configuredEnsemble.voters === 1 && size === 1;
+}
+
 /**
- * Returns true if the server accepts writes as the primary of the whole ensemble, so that a second
- * such member means a split brain. A system with shards has several writers by design.
+ * States whose writes the server accepts, so that a second member with the same claim means a split
+ * brain. A system with shards has several writers by design.
  */
-export function isEnsemblePrimary(
+export function describeLocalWriter(
   input: QuorumEvaluationInput,
   quorumStatus: QuorumStatus,
-): boolean {
+): Pick<SharedQuorumFields, 'primary' | 'primaryOf'> {
   const { quorum } = input.settings.profile;
-  if (quorum.kind === 'none' || holdsShards(quorum)) return false;
-  const { role, replication, failover, refusal } =
-    getFreshServerStatus(input.observation)?.status ?? {};
-  if (replication !== undefined) {
-    const isFenced = refusal === 'replicas-missing' && isCutOff(quorumStatus);
-    return replication.role === 'primary' && (failover?.primaries?.length ?? 0) <= 1 && !isFenced;
+  if (quorum.kind === 'none' || holdsShards(quorum) || isIndependent(input)) return {};
+  const status = getFreshServerStatus(input.observation)?.status;
+  const claim = readWriterClaim(status);
+  const { primaryOf } = claim;
+  if (primaryOf === undefined) {
+    const isElected =
+      status?.replication === undefined &&
+      quorumStatus.inQuorum.kind === 'in' &&
+      isOnlyWriter(input, quorumStatus);
+    return claim.primary || isElected ? { primary: true } : {};
   }
-  // A standalone server accepts writes even if the configuration expects it to be one of several voters.
-  if (role === 'standalone') return true;
-  return quorumStatus.inQuorum.kind === 'in' && isOnlyWriter(input, quorumStatus);
+  // The alert counts `primary` across the ensemble, so the writers of different groups must not set it.
+  const groups = listPeerReports(input).flatMap((peer) => peer.primaryOf ?? []);
+  const isCounted = groups.length === 0 ? claim.primary : groups.includes(primaryOf);
+  return { ...(isCounted && { primary: true }), primaryOf };
 }

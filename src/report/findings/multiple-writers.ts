@@ -1,4 +1,5 @@
 /** Detects servers that should be one ensemble, but accept writes independently of each other. */
+
 import { formatFindingRemedy } from '../../model/finding-remedies.ts';
 import { formatNameList } from '../../model/lists.ts';
 import {
@@ -8,6 +9,7 @@ import {
 } from '../../quorum/conditions.ts';
 import { actsAsLeader } from '../../quorum/ensemble/leaders.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
+import { findRivalWriters } from '../../quorum/local/rival-writers.ts';
 import { getFreshServerStatus } from '../../quorum/local/server-faults.ts';
 import type { FindingWithoutSeverity } from './finding.ts';
 
@@ -17,10 +19,8 @@ const OVERLAP: TrackedConditionKey = 'finding multiple-writers overlap';
 
 /** Lists the writers if there are several. `duplicate-leader` reports those that the sockets show as leaders. */
 function listRivalWriters({ view }: Evaluation): string[] {
-  const writers = [...view.reports].filter(([, { primary }]) => primary);
-  return writers.length < 2 || writers.every(([, report]) => actsAsLeader(report))
-    ? []
-    : writers.map(([name]) => name);
+  const writers = findRivalWriters([...view.reports], ([, report]) => report);
+  return writers.every(([, report]) => actsAsLeader(report)) ? [] : writers.map(([name]) => name);
 }
 
 export function listMultipleWriterSymptoms(evaluation: Evaluation): TrackedConditionKey[] {

@@ -43,7 +43,7 @@ const EXPLANATION_BY_REFUSAL: Readonly<Partial<Record<RefusalCode, CauseAndRemed
   },
   loading: {
     cause:
-      'The primary has restarted before a replica took over, and is reading its data from disk.',
+      'The server has restarted as a primary, and is reading its data from disk. Writes fail unless a replica has taken over.',
     remedy: 'Wait until the data is loaded. A restart would make the server start over.',
   },
   'shard-unavailable': LOST_DATA,

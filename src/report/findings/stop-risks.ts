@@ -78,12 +78,13 @@ function findDownMembers(
 
 function findUnsafeStop({
   stopRisk,
+  isStopRiskRoutine,
   replication,
   failover,
 }: ServerStatus): FindingWithoutSeverity | null {
   const isExplained = failover?.primaries?.some(({ state }) => state === 'lost') === true;
   const risk = stopRisk ?? replication?.writeRisk ?? (isExplained ? null : failover?.activity);
-  if (risk == null) return null;
+  if (risk == null || isStopRiskRoutine) return null;
   return {
     code: 'stop-unsafe',
     certainty: 'confirmed',

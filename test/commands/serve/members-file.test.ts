@@ -83,7 +83,14 @@ group.1=1:2:3
   const light = await scanWith(t, LEADER, `${servers}weight.3=3\n`);
   assert.equal(parseReport(light).inQuorum, false);
   const { weights, ...quorum } = parseReport(light).quorum;
-  assert.deepEqual(quorum, { size: 3, majority: null, votes: 2, margin: -1, evidence: 'none' });
+  assert.deepEqual(quorum, {
+    size: 3,
+    majority: null,
+    votes: 2,
+    margin: -1,
+    evidence: 'none',
+    votersStated: true,
+  });
   assert.deepEqual(
     weights?.map(({ weight }) => weight),
     [1, 1, 3],

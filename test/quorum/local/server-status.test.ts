@@ -110,6 +110,7 @@ test("the server's voter list replaces an outdated configuration", () => {
     votes: 2,
     margin: -1,
     source: 'server',
+    votersStated: true,
     configuredSize: 3,
   });
   assert.equal(scanOnce(member(POD, 'leader'), {}, withVoters(POD)).ready, true);

@@ -1,0 +1,88 @@
+/** Reads from `SENTINEL REPLICAS` whether a replica could take over from each master. */
+import { formatNameList } from '../../model/lists.ts';
+import type { RedisCommandSender } from './adapter.ts';
+import { type MonitoredMaster, readInstanceAddress } from './monitored-masters.ts';
+import type { ReplicaCounts } from './monitored-server.ts';
+import { type RedisReply, readMapValue } from './resp.ts';
+
+/** A sentinel lists every replica that it has ever seen, so its reply could exceed the size limit. */
+const MAX_LISTED_REPLICAS = 64;
+/** A sentinel itself asks its replicas only this often (`SENTINEL_INFO_PERIOD`). */
+const INTERVAL_MS = 10_000;
+const MAX_OBSTACLES = 8;
+
+interface ReplicaSurvey {
+  /** Counts the replicas of one master now. */
+  count(send: RedisCommandSender, master: MonitoredMaster): Promise<ReplicaCounts>;
+  /** Explains each master that no replica could replace. One call lists the replicas of at most one master. */
+  listObstacles(send: RedisCommandSender, masters: readonly MonitoredMaster[]): Promise<string[]>;
+}
+
+export function createReplicaSurvey(clock: () => number): ReplicaSurvey {
+  const results = new Map<string, { readonly atMs: number; readonly obstacle: string | null }>();
+
+  function getAgeMs({ name }: MonitoredMaster): number {
+    const result = results.get(name);
+    return result === undefined ? Number.MAX_SAFE_INTEGER : clock() - result.atMs;
+  }
+
+  async function queryReplicas(
+    send: RedisCommandSender,
+    master: MonitoredMaster,
+  ): Promise<readonly RedisReply[] | null> {
+    const { name, knownReplicas } = master;
+    const isListed = knownReplicas > 0 && knownReplicas <= MAX_LISTED_REPLICAS;
+    const [reply] = isListed ? await send([['SENTINEL', 'REPLICAS', name]]) : [];
+    const list = Array.isArray(reply) ? reply : null;
+    results.set(name, { atMs: clock(), obstacle: describeObstacle(master, list ?? []) });
+    return list;
+  }
+
+  return {
+    async count(send, master) {
+      const list = master.knownReplicas > 1 ? await queryReplicas(send, master) : null;
+      if (list === null) return { working: master.knownReplicas, candidates: null };
+      const working = list.filter(isReachable);
+      return { working: working.length, candidates: working.filter(mayBePromoted).length };
+    },
+    async listObstacles(send, masters) {
+      // A failed master and its failover have findings of their own.
+      const working = masters.filter(({ primary }) => primary.state === 'working');
+      const names = new Set(working.map(({ name }) => name));
+      for (const name of results.keys()) if (!names.has(name)) results.delete(name);
+      const [oldest] = working.toSorted((a, b) => getAgeMs(b) - getAgeMs(a));
+      if (oldest !== undefined && getAgeMs(oldest) >= INTERVAL_MS)
+        await queryReplicas(send, oldest);
+      return working
+        .flatMap(({ name }) => results.get(name)?.obstacle ?? [])
+        .slice(0, MAX_OBSTACLES);
+    },
+  };
+}
+
+function isReachable(replica: RedisReply): boolean {
+  return readMapValue(replica, 'flags') === 'slave';
+}
+
+function mayBePromoted(replica: RedisReply): boolean {
+  return readMapValue(replica, 'slave-priority') !== '0';
+}
+
+/** Returns null unless every known replica is shown to be unfit. The list omits those with `replica-announced no`. */
+function describeObstacle(
+  { primary, knownReplicas }: MonitoredMaster,
+  replicas: readonly RedisReply[],
+): string | null {
+  const faults = replicas.flatMap((replica) => describeUnfitReplica(replica) ?? []);
+  if (faults.length < Math.max(knownReplicas, replicas.length)) return null;
+  return `no replica could take over from the master ${primary.group} (${formatNameList(faults) || 'the sentinel knows none'})`;
+}
+
+/** Follows `sentinelSelectSlave`, which also skips a replica whose link has been down for long. */
+function describeUnfitReplica(replica: RedisReply): string | null {
+  if (!isReachable(replica)) return `${readInstanceAddress(replica)} is unreachable`;
+  if (!mayBePromoted(replica)) return `${readInstanceAddress(replica)} has replica-priority 0`;
+  return readMapValue(replica, 'master-link-status') === 'err'
+    ? `${readInstanceAddress(replica)} does not replicate`
+    : null;
+}
