@@ -114,12 +114,16 @@ export const CAUSE_REMEDIES = {
   'names-of-no-pod': 'Correct `MEMBER_LIST`.',
   'strict-mtls-without-sidecar':
     'Recreate `POD`, one pod at a time. A new pod gets a sidecar if its namespace has the label `istio-injection=enabled` or `istio.io/rev`.',
+  'policy-blocks-peers':
+    'Restart no member yet. Allow `PORTS` between the members in `POLICY`, or restore the policy that did so. If the pods need no isolation, delete all the named policies together.',
+  'policy-blocks-clients':
+    'Allow `PORTS` for the clients in `POLICY`, or restore the policy that did so. No pod needs a restart.',
   'policy-blocks-tunnel':
     'Allow TCP port 15008 between the members in `POLICY`, in each direction that it restricts.',
   'policy-denies-peers':
     'Allow `PORTS` between all members before you restart one. Use a rule without HTTP fields, because ztunnel cannot evaluate them.',
   'policies-not-checked':
-    'Before you restart a member, check that the AuthorizationPolicies allow the peer ports between all members, and that the NetworkPolicies allow port 15008.',
+    'Before you restart a member, check that the NetworkPolicies and any AuthorizationPolicies allow the peer ports between all members. In ambient mode, the NetworkPolicies must allow port 15008 instead.',
   'mesh-resources':
     'If running members cannot connect, check first the resource that changed last.',
   'pods-outdated': 'Do not replace these pods until every updated pod works.',

@@ -95,6 +95,8 @@ export const CAUSE_CODES: readonly ProblemDefinition[] = [
     role: 'cause',
     traits: ['rejoin-risk'],
   },
+  { code: 'policy-blocks-peers', severity: 'warning', role: 'cause', traits: ['rejoin-risk'] },
+  { code: 'policy-blocks-clients', severity: 'warning', role: 'cause', traits: ['rollout-risk'] },
   { code: 'policy-blocks-tunnel', severity: 'warning', role: 'cause', traits: ['rejoin-risk'] },
   { code: 'policy-denies-peers', severity: 'warning', role: 'cause', traits: ['rejoin-risk'] },
   { code: 'policies-not-checked', severity: 'info', role: 'cause' },

@@ -3,6 +3,8 @@ export const ROLLOUT_RISKS = [
   'too-few-voters',
   'quorum-at-risk',
   'rejoin-at-risk',
+  'policy-blocks-peers',
+  'policy-blocks-clients',
   'policy-blocks-tunnel',
   'policy-denies-peers',
   'split-brain',

@@ -1,6 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { getStopRequirements } from '../../collectors/server/stop-requirements.ts';
 import { isPeerPort } from '../../model/profile.ts';
+import { acceptsConnectionsAt } from '../../model/socket.ts';
 import { createKubectl } from '../kubernetes/kubectl.ts';
 import { isAmbientPod } from '../kubernetes/mesh-redirection.ts';
 import {
@@ -10,6 +11,11 @@ import {
 } from './analyze/analyze.ts';
 import { fetchSidecarPolicy } from './collect/admitted-sidecar.ts';
 import { deriveChangeHistory, fetchChangeHistory } from './collect/changes.ts';
+import {
+  checkNetworkPolicies,
+  fetchNetworkPolicies,
+  type ObservedMember,
+} from './collect/closed-ports.ts';
 import {
   applyDetectionOverrides,
   collectEnsembleData,
@@ -71,17 +77,49 @@ async function collectAndAnalyze(
   const owned = await fetchEnsembleKubernetesObjects(dependencies.kubectl, target);
   // A rollout must not evict a pod that the StatefulSet does not own, so only a diagnosis includes it.
   const located = request.explain ? await addReleasedPods(dependencies.kubectl, owned) : owned;
-  const collection = applyDetectionOverrides(
-    await collectEnsembleData(located, request, kubelets, dependencies),
-    overrides,
-  );
-  const inspection = {
+  const [collected, policies] = await Promise.all([
+    collectEnsembleData(located, request, kubelets, dependencies),
+    fetchNetworkPolicies(dependencies.kubectl),
+  ]);
+  const analyze = (data: CollectedEnsembleData): EnsembleInspectionResult => ({
     located,
     login: overrides,
-    collection,
-    ...analyzeCollectedData(collection, overrides),
-  };
-  const { diagnosis } = inspection;
+    collection: data,
+    ...analyzeCollectedData(data, overrides),
+  });
+  const inspection = analyze(applyDetectionOverrides(collected, overrides));
+  const explained = await addExplanations(inspection, request, kubelets, dependencies);
+  const gaps = [...explained.gaps];
+  // In ambient mode, a NetworkPolicy sees only the tunnel's port, which `fetchMeshResources` has checked.
+  const networkPolicies = explained.meshResources?.isAmbient
+    ? null
+    : await collectOrReportGap(
+        (message) => gaps.push(message),
+        'the NetworkPolicies',
+        { listError: 'an internal error occurred in quorum-probe' },
+        () =>
+          checkNetworkPolicies(policies, {
+            located,
+            profile: inspection.parsed.settings.profile,
+            peerPorts: listPeerPortsInUse(inspection.parsed),
+            members: listObservedMembers(inspection),
+            kubelets,
+            passedTests: request.passedTests ?? new Map(),
+            nowMs: dependencies.clock(),
+          }),
+      );
+  if (networkPolicies !== null) return analyze({ ...explained, networkPolicies, gaps });
+  return explained === inspection.collection ? inspection : analyze(explained);
+}
+
+/** Reads the logs, events and further objects that the first analysis calls for. */
+async function addExplanations(
+  inspection: EnsembleInspectionResult,
+  request: DataCollectionOptions,
+  kubelets: KubeletRequests,
+  dependencies: DataCollectionDependencies,
+): Promise<CollectedEnsembleData> {
+  const { diagnosis, located, collection } = inspection;
   const explainsFailure = request.explain && diagnosis.health !== 'healthy';
   // In ambient mode, a policy can break new connections without any sign in the pods.
   const isAmbient =
@@ -93,9 +131,9 @@ async function collectAndAnalyze(
       (explainsFailure && facts.phase === 'Absent') ||
       (details?.admittedSidecar && (explainsFailure || details.sidecarRequests)),
   );
-  if (!readsMesh && !readsSidecarPolicy) return inspection;
+  if (!readsMesh && !readsSidecarPolicy) return collection;
   dependencies.onProgress(explainsFailure ? 'reading logs and events' : 'reading the policies');
-  const profile = resolveProfile(collection.profile, overrides);
+  const profile = resolveProfile(collection.profile, request.overrides);
   const gaps: string[] = [];
   const reportGap = (message: string) => gaps.push(message);
   const meshRequest = {
@@ -124,14 +162,37 @@ async function collectAndAnalyze(
         ),
       ),
   ]);
-  const explained = {
+  return {
     ...withLogs,
     ...(meshResources && { meshResources }),
     ...(sidecarPolicy && { sidecarPolicy }),
     ...(changes && { changes }),
     gaps: [...withLogs.gaps, ...gaps],
   };
-  return { ...inspection, collection: explained, ...analyzeCollectedData(explained, overrides) };
+}
+
+function listObservedMembers({
+  parsed,
+  diagnosis,
+}: EnsembleInspectionResult): Map<string, ObservedMember> {
+  return new Map(
+    parsed.members.flatMap(({ name, addresses, reads, container }) => {
+      const report = diagnosis.members.find((member) => member.name === name)?.report;
+      if (!report) return [];
+      const listeningPorts = (reads.at(-1)?.table.listeners ?? [])
+        .filter((row) =>
+          addresses.slice(0, 1).some((address) => acceptsConnectionsAt(row, address)),
+        )
+        .map(({ local }) => local.port);
+      const isMeshed = report.mesh.kind !== 'none';
+      return [
+        [
+          name,
+          { reader: container, isMeshed, isInQuorum: report.inQuorum === true, listeningPorts },
+        ],
+      ];
+    }),
+  );
 }
 
 /** A profile can list alternative and optional ports, which a policy need not allow if no member uses them. */

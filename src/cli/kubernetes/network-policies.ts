@@ -1,9 +1,14 @@
 /** Evaluates NetworkPolicies, both those in manifests and those of a running cluster. */
+
 import * as z from 'zod';
 import { type Match, matchAll, matchAny, negate } from '../../model/match.ts';
 import { labelSelectorSchema, matchesLabelSelector } from './label-selector.ts';
-import { metadataSchema } from './objects.ts';
-import { matchAddress, matchIfListed } from './policy-match.ts';
+import { metadataSchema, type PodObject } from './objects.ts';
+import { listDeclaredPorts, listLongRunningContainers } from './pods.ts';
+import { matchAddress, matchIfListed, type PodConnection } from './policy-match.ts';
+
+/** The name includes the API group, because network plugins define kinds of the same name. */
+export const NETWORK_POLICY_RESOURCE = 'networkpolicies.networking.k8s.io';
 
 const peerSchema = z.object({
   podSelector: labelSelectorSchema,
@@ -88,6 +93,46 @@ export function evaluateNetworkPolicies(
   );
   const rules = policies.flatMap(({ spec }) => spec[RULE_FIELDS[direction]] ?? []);
   return { isAllowed: policies.length === 0 || matchAny(rules.map(matchRule)), policies };
+}
+
+/** Returns the verdicts on the receiver's ingress and on the sender's egress, which must both allow the connection. */
+export function evaluateConnection(
+  policies: readonly NetworkPolicy[],
+  { from, to, port }: PodConnection,
+  namespaceLabels?: PolicyEndpoint['namespaceLabels'],
+): NetworkPolicyVerdict[] {
+  return DIRECTIONS.map((direction) => {
+    const [pod, peer] = direction === 'Ingress' ? [to, from] : [from, to];
+    return evaluateNetworkPolicies(policies, describePod(pod), direction, (rule) =>
+      matchAll([
+        allowsPortOfPod(rule, to, port),
+        matchPeers(rule, { ...describePod(peer), namespaceLabels }),
+      ]),
+    );
+  });
+}
+
+/** Decides whether a pod's port is open to at least one source. */
+export function evaluateAnyIngress(
+  policies: readonly NetworkPolicy[],
+  pod: PodObject,
+  port: number,
+): NetworkPolicyVerdict {
+  return evaluateNetworkPolicies(policies, describePod(pod), 'Ingress', (rule) =>
+    allowsPortOfPod(rule, pod, port),
+  );
+}
+
+function describePod({ metadata, status }: PodObject): PolicyEndpoint {
+  return { labels: metadata.labels ?? {}, namespace: metadata.namespace, address: status.podIP };
+}
+
+function allowsPortOfPod(rule: NetworkPolicyRule, pod: PodObject, wanted: number): boolean {
+  const declared = listLongRunningContainers(pod).flatMap(listDeclaredPorts);
+  return (
+    allowsPort(rule, wanted) ||
+    declared.some(({ name, port }) => port === wanted && allowsPort(rule, wanted, name))
+  );
 }
 
 function isolates({ spec }: NetworkPolicy, direction: Direction): boolean {

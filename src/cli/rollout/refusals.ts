@@ -36,7 +36,7 @@ const CHECKS: readonly RefusalCheck[] = [
   checkImagePull,
   checkUnknownPorts,
   checkPeerPorts,
-  checkMeshPolicies,
+  checkRejoinRisks,
   checkSkippedPods,
   checkBudget,
   checkJoinEvidence,
@@ -253,24 +253,29 @@ function checkPeerPorts(
     : { risk: found.risk, text: describeCause(found.cause) };
 }
 
+/** The evidence against these risks can come from the member that is being replaced. No working member stops meanwhile. */
+const NEED_ALL_MEMBERS: readonly RolloutRisk[] = ['policy-blocks-tunnel', 'rejoin-at-risk'];
+
 /** A member without a vote may still be replaced, because its new labels or identity may be the repair. */
-function checkMeshPolicies(
+function checkRejoinRisks(
   { rejoinRisks, pods, record, revision }: RolloutState,
   selection: RolloutPodSelection,
   [next]: readonly RolloutPod[],
 ): Refusal | null {
-  // The evicted member may have been the only one to show that nothing enforces a NetworkPolicy.
+  if (next === undefined) return null;
+  const isOut = next.vote === 'none' && !next.serving;
   const awaitsReplacement =
     record?.revision === revision && pods.some((pod) => !pod.serving && !isLeftOut(pod, selection));
   const found = rejoinRisks
     .filter(
-      ({ risk }) =>
-        risk === 'policy-denies-peers' || (risk === 'policy-blocks-tunnel' && !awaitsReplacement),
+      ({ risk, isCertain }) =>
+        isCertain && risk !== 'peer-ports-changed' && !isAccepted(selection, risk),
     )
-    .find(({ risk, isCertain }) => isCertain && !isAccepted(selection, risk));
-  return found === undefined || next === undefined || (next.vote === 'none' && !next.serving)
-    ? null
-    : { risk: found.risk, text: describeCause(found.cause) };
+    .filter(({ risk }) => !(awaitsReplacement && NEED_ALL_MEMBERS.includes(risk)))
+    .find(({ mayBeRepaired }) => !(isOut && mayBeRepaired));
+  if (found === undefined) return null;
+  // A Service's endpoints and a network plugin's rules can lag behind a new pod.
+  return { risk: found.risk, text: describeCause(found.cause), condition: found.cause.headline };
 }
 
 function checkSkippedPods(

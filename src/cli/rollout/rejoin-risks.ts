@@ -5,7 +5,6 @@
 
 import { hasTrait } from '../../model/findings.ts';
 import type { RolloutRisk } from '../../model/rollout-risks.ts';
-import { isWarningOrCritical } from '../inspection/analyze/ranking.ts';
 import type { DiagnosedProblem } from '../inspection/analyze/schema.ts';
 import type { EnsembleInspectionResult } from '../inspection/inspect.ts';
 import { isUnchangedSince } from '../kubernetes/last-change.ts';
@@ -17,23 +16,30 @@ export interface RejoinRisk {
   /** The code for `--accept-risk`. */
   readonly risk: RolloutRisk;
   readonly isCertain: boolean;
+  /** False if replacing a member that is already out cannot be the repair. */
+  readonly mayBeRepaired: boolean;
 }
 
 interface Rule {
   readonly risk: RolloutRisk;
   readonly isCertain: (inspection: EnsembleInspectionResult, cause: DiagnosedProblem) => boolean;
+  readonly mayBeRepaired?: (inspection: EnsembleInspectionResult) => boolean;
 }
 
 /** A cause without a rule only warns. For example, a mesh can exempt ports from strict mutual TLS in many ways. */
 const RULES: ReadonlyMap<string, Rule> = new Map<string, Rule>([
   [
-    'policy-denies-peers',
-    { risk: 'policy-denies-peers', isCertain: (_, { certainty }) => certainty === 'confirmed' },
+    'policy-blocks-peers',
+    { risk: 'policy-blocks-peers', isCertain: isConfirmed, mayBeRepaired: opensPeerPorts },
   ],
-  // The cause is only a note if a member has joined under the policies.
+  ['policy-blocks-clients', { risk: 'policy-blocks-clients', isCertain: isConfirmed }],
+  ['policy-denies-peers', { risk: 'policy-denies-peers', isCertain: isConfirmed }],
   [
     'policy-blocks-tunnel',
-    { risk: 'policy-blocks-tunnel', isCertain: (_, cause) => isWarningOrCritical(cause) },
+    {
+      risk: 'policy-blocks-tunnel',
+      isCertain: ({ collection }) => !collection.meshResources?.tunnelOpenedBy,
+    },
   ],
   ['peer-ports-changed', { risk: 'peer-ports-changed', isCertain: mayPortsChange }],
   ['service-missing', { risk: 'rejoin-at-risk', isCertain: needsHeadlessService }],
@@ -43,12 +49,22 @@ const RULES: ReadonlyMap<string, Rule> = new Map<string, Rule>([
 
 export function listRejoinRisks(inspection: EnsembleInspectionResult): RejoinRisk[] {
   return inspection.diagnosis.causes
-    .filter(({ code }) => hasTrait(code, 'rejoin-risk'))
+    .filter(({ code }) => RULES.has(code) || hasTrait(code, 'rejoin-risk'))
     .map((cause) => {
       const rule = RULES.get(cause.code);
       const isCertain = rule?.isCertain(inspection, cause) ?? false;
-      return { cause, risk: rule?.risk ?? 'rejoin-at-risk', isCertain };
+      const mayBeRepaired = rule?.mayBeRepaired?.(inspection) ?? true;
+      return { cause, risk: rule?.risk ?? 'rejoin-at-risk', isCertain, mayBeRepaired };
     });
+}
+
+function isConfirmed(_: EnsembleInspectionResult, { certainty }: DiagnosedProblem): boolean {
+  return certainty === 'confirmed';
+}
+
+/** A server that starts without reaching any peer can found a second cluster, so even a failed member should stay. */
+function opensPeerPorts({ collection }: EnsembleInspectionResult): boolean {
+  return collection.networkPolicies?.peers?.isRepairedByUpdate === true;
 }
 
 /** A member list can name each member by an address or by a Service of its own. */

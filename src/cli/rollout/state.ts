@@ -104,6 +104,8 @@ export interface RolloutState {
   /** The problems that `diagnose` would print. They explain refusals and warnings. */
   readonly causes: readonly DiagnosedProblem[];
   readonly rejoinRisks: readonly RejoinRisk[];
+  /** The kinds of objects that could not be checked for such risks. */
+  readonly unreadKinds?: readonly string[] | undefined;
   /** How to move a member's data aside, as a phrase that starts with a verb. */
   readonly discardData: string;
   /** The profile's sentences about what the rollout cannot check. Each is null if it does not apply. */
@@ -189,6 +191,7 @@ export function buildRolloutState(
     splitBrain,
     causes: diagnosis.causes,
     rejoinRisks: listRejoinRisks(inspection),
+    unreadKinds: inspection.collection.unreadKinds,
     discardData: advice.discardData ?? 'move its data to a backup folder',
     advice: {
       withoutStatus: advice.rolloutWithoutStatus ?? null,

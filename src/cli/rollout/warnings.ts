@@ -36,12 +36,18 @@ export function listPlanWarnings(
   ];
 }
 
-/** Names what could keep a restarted member from rejoining, but is not certain enough for a refusal. */
-export function warnAboutRejoining({ causes, rejoinRisks }: RolloutState): string[] {
-  return [
-    ...rejoinRisks.flatMap(({ cause, isCertain }) => (isCertain ? [] : cause)),
+/** Names what could keep a restarted member from rejoining, but has not caused a refusal. */
+export function warnAboutRejoining({ causes, rejoinRisks, unreadKinds }: RolloutState): string[] {
+  const warnings = [
+    ...rejoinRisks.map(({ cause }) => cause),
     ...causes.filter(({ code }) => code === 'policies-not-checked'),
   ].map(({ code, headline, remedy }) => `Warning: ${headline} (${code}). ${remedy}`);
+  return unreadKinds === undefined
+    ? warnings
+    : [
+        ...warnings,
+        `Not checked: whether a restarted member could rejoin, because ${joinWithAnd(unreadKinds)} cannot be listed.`,
+      ];
 }
 
 /** Returns a warning if the pod is the leader and the mesh would delay the next election. */

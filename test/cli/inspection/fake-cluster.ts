@@ -1,5 +1,5 @@
 import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { createServer } from 'node:net';
+import { createServer, isIP } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as z from 'zod';
@@ -40,6 +40,13 @@ export interface RecordedPod {
   readonly cpuStat?: string;
   /** The exit code of `getent`. By default, the image lacks that program. */
   readonly getentExitCode?: number;
+  /** Answers a test connection with the program's error, or with null if it works. By default, no program can make one. */
+  readonly connect?: (test: {
+    container: string;
+    program: string;
+    address: string;
+    port: number;
+  }) => string | null;
   readonly log?: string;
   readonly previousLog?: string;
   /** Returns the output of `pilot-agent request` for an admin path. */
@@ -326,6 +333,15 @@ function exec(
     return code === 0
       ? { kind: 'ok', out: EMPTY_OUTPUT }
       : parseKubectlError(`command terminated with exit code ${code}`, code, EMPTY_OUTPUT);
+  }
+  const [address = '', port] = args.slice(-2);
+  if (isIP(address) !== 0) {
+    if (!one.connect)
+      return parseKubectlError(formatMissingProgramError(program), 126, EMPTY_OUTPUT);
+    const error = one.connect({ container, program, address, port: Number(port) });
+    return error === null
+      ? { kind: 'ok', out: EMPTY_OUTPUT }
+      : parseKubectlError(error, 1, EMPTY_OUTPUT);
   }
   const isProbe = container.startsWith('quorum-probe');
   const has = program === 'cat' ? (one.containers?.includes(container) ?? !isProbe) : isProbe;

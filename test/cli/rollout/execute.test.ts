@@ -928,7 +928,12 @@ test('a NetworkPolicy does not end the rollout while the member that has joined 
       pods: HEALTHY,
       disturbSet: (nowMs) => ({
         rejoinRisks: [
-          { cause, risk: 'policy-blocks-tunnel', isCertain: fromMs <= nowMs && nowMs < toMs },
+          {
+            cause,
+            mayBeRepaired: true,
+            risk: 'policy-blocks-tunnel',
+            isCertain: fromMs <= nowMs && nowMs < toMs,
+          },
         ],
       }),
     });

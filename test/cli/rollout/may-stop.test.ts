@@ -54,7 +54,7 @@ test('no member may stop if it could not rejoin', async () => {
     objects: { ...healthy.objects, services: [] },
   });
   assert.equal(mayStop, false);
-  assert.match(text, /may not rejoin/);
+  assert.match(text, /rejoin-at-risk/);
 });
 
 test('connections stand in for a status only if that risk is accepted', async () => {

@@ -51,6 +51,7 @@ export interface ParsedEnsembleData
     | 'strategyPatch'
     | 'surroundings'
     | 'meshResources'
+    | 'networkPolicies'
     | 'sidecarPolicy'
     | 'changes'
     | 'clientServices'
@@ -112,6 +113,7 @@ export function analyzeEnsemble(evidence: ParsedEnsembleData): EnsembleAnalysis 
     isParallel,
     strategyPatch: evidence.strategyPatch,
     meshResources,
+    networkPolicies: evidence.networkPolicies,
     surroundings: [
       ...evidence.surroundings,
       ...(meshResources ? describeMeshResources(meshResources) : []),

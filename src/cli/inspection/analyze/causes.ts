@@ -36,6 +36,7 @@ import {
 } from './membership-causes.ts';
 import { classifyMeshCauses, type MeshCauses } from './mesh-causes.ts';
 import { findNetworkFailureCauses } from './network-causes.ts';
+import { findBlockingPolicies, listPolicyDoubts } from './network-policy-causes.ts';
 import { promoteNotes } from './note-effects.ts';
 import { findPlacementRisks } from './placement-causes.ts';
 import { findOutdatedPolicy } from './policy-causes.ts';
@@ -142,7 +143,11 @@ const CAUSE_RULES: readonly CauseRule<CauseKind, CauseSources>[] = [
       'unready-pod',
     ],
   },
-  { kind: 'denied-peer-port', role: 'root', find: findDeniedPeerPorts },
+  {
+    kind: 'denied-peer-port',
+    role: 'root',
+    find: (sources) => [...findDeniedPeerPorts(sources), ...findBlockingPolicies(sources)],
+  },
   // A stopped member may have started the outage, but its return cannot end it in a broken mesh.
   {
     kind: 'proven-mesh-fault',
@@ -378,9 +383,12 @@ export function findRankedFailureCauses(
     ),
     sidecarNotes: groupMemberProblemsByCode(context, notes),
     mesh: classifyMeshCauses(context, failures),
-    resources: context.surroundings.map((finding) =>
-      createDiagnosedProblem({ ...finding, certainty: 'suspected', members: [] }),
-    ),
+    resources: [
+      ...context.surroundings.map((finding) =>
+        createDiagnosedProblem({ ...finding, certainty: 'suspected', members: [] }),
+      ),
+      ...listPolicyDoubts(context),
+    ],
   };
   return putFailingMemberFirst(rankCauses(CAUSE_RULES, sources, verifyCause), context.members);
 }

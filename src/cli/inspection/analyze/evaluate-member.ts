@@ -18,6 +18,7 @@ import type {
   ContainerState,
   KubernetesResourceProblem,
   MeshResources,
+  NetworkPolicyCheck,
   PodFailureDetails,
   PodStatusSummary,
   ProcReadFailureKind,
@@ -232,6 +233,7 @@ export interface AnalysisContext {
   readonly paths: readonly NetworkPath[];
   readonly surroundings: readonly KubernetesResourceProblem[];
   readonly meshResources?: MeshResources | undefined;
+  readonly networkPolicies?: NetworkPolicyCheck | undefined;
   readonly namespace?: string | null;
   readonly isParallel: boolean;
   /** The command that the StatefulSet needs so that a deleted pod gets the newest template. */

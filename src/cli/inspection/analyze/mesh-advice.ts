@@ -26,11 +26,10 @@ function describeBlockedTunnel({ tunnelBlockedBy, tunnelOpenedBy }: MeshResource
   if (tunnelBlockedBy.length === 0) return null;
   const policies = `NetworkPolicy ${formatNameList(tunnelBlockedBy)}`;
   const enforcement = tunnelOpenedBy
-    ? `, but nothing seems to enforce that, because ${formatNameList(tunnelOpenedBy)} joined the quorum after the last change`
+    ? `. No new tunnel can be tested. ${formatNameList(tunnelOpenedBy)} joined the quorum after the last recorded change, so either nothing enforces the policy, or a rule or another policy for that port has been deleted since`
     : '';
   return createResourceFinding({
     code: 'policy-blocks-tunnel',
-    ...(tunnelOpenedBy && { severity: 'info' }),
     headline: `${policies} does not allow port ${AMBIENT_TUNNEL_PORT}, which Istio's ambient mode needs${enforcement}`,
     evidence: [`${policies}: no rule covers TCP port ${AMBIENT_TUNNEL_PORT} between all members`],
     cause: AMBIENT_TUNNEL_ADVICE,

@@ -1,6 +1,6 @@
 /** Checks whether the policies let every member open new connections to every other one in ambient mode. */
 import { formatNameList } from '../../../model/lists.ts';
-import { type Match, matchAll } from '../../../model/match.ts';
+import type { Match } from '../../../model/match.ts';
 import { AMBIENT_TUNNEL_PORT } from '../../../model/mesh-advice.ts';
 import { sanitizeLine } from '../../../util/terminal.ts';
 import {
@@ -16,17 +16,13 @@ import {
 } from '../../kubernetes/authorization-policies.ts';
 import { isUnchangedSince } from '../../kubernetes/last-change.ts';
 import {
-  allowsPort,
-  DIRECTIONS,
-  evaluateNetworkPolicies,
-  matchPeers,
+  evaluateConnection,
   type NetworkPolicyVerdict,
-  type PolicyEndpoint,
   parseNetworkPolicies,
 } from '../../kubernetes/network-policies.ts';
 import type { PodObject, StatefulSetObject } from '../../kubernetes/objects.ts';
 import type { PodConnection, PolicyVerdict } from '../../kubernetes/policy-match.ts';
-import { buildPodLabels, isPodOutdated } from '../../kubernetes/stateful-set.ts';
+import { listPodPairs, type PodPair, predictReplacements } from '../../kubernetes/replacements.ts';
 import { ISTIO_ROOT_NAMESPACE } from '../../kubernetes/traffic-resources.ts';
 import { MAX_MESH_RESOURCES, type MeshResources } from './collection.ts';
 
@@ -51,13 +47,12 @@ interface PolicyInput {
   readonly identity: MeshIdentity | null;
 }
 
-type Pair = Pick<PodConnection, 'from' | 'to'>;
 type Doubt = readonly [kind: string, policies: readonly string[], reason: string];
 
 export function checkAmbientPolicies(
   input: PolicyInput,
 ): Pick<MeshResources, 'tunnelBlockedBy' | 'tunnelOpenedBy' | 'denial'> & { unchecked: string[] } {
-  const pairs = listPairs(addReplacements(input, 'kept'));
+  const pairs = listPodPairs(addReplacements(input, 'kept'));
   const { doubts: tunnelDoubts, ...tunnel } = checkTunnel(input, pairs);
   const { doubts: authorizationDoubts, ...authorization } = checkAuthorization(input, pairs);
   const isOpen = tunnel.tunnelBlockedBy.length === 0 && authorization.denial === undefined;
@@ -70,37 +65,12 @@ export function checkAmbientPolicies(
   };
 }
 
-function listPairs(pods: readonly PodObject[]): Pair[] {
-  return pods.flatMap((from) =>
-    pods.filter((to) => to.metadata.name !== from.metadata.name).map((to) => ({ from, to })),
-  );
-}
-
-/**
- * Lists the pods, and the replacement of each outdated one with the template's labels and service account.
- * A label that the template lacks may be lost, or a controller or a webhook may add it again.
- */
 function addReplacements({ pods, set }: PolicyInput, otherLabels: 'kept' | 'lost'): PodObject[] {
-  const spec = set?.spec.template?.spec;
-  if (!spec) return [...pods];
-  const replacements = pods
-    .filter((pod) => !set.status?.updateRevision || isPodOutdated(pod, set))
-    .map((pod) => {
-      const labels = {
-        ...(otherLabels === 'kept' && pod.metadata.labels),
-        ...buildPodLabels(set, pod.metadata.name),
-      };
-      return {
-        ...pod,
-        metadata: { ...pod.metadata, labels },
-        spec: { ...pod.spec, serviceAccountName: spec['serviceAccountName'] },
-      };
-    });
-  return [...pods, ...replacements];
+  return [...new Set([...pods, ...predictReplacements(pods, set, otherLabels)])];
 }
 
 function checkLostLabels(input: PolicyInput): Doubt[] {
-  const pairs = listPairs(addReplacements(input, 'lost'));
+  const pairs = listPodPairs(addReplacements(input, 'lost'));
   const reason = 'would block the new pods unless they get labels that the pod template lacks';
   return [
     ['NetworkPolicy', checkTunnel(input, pairs).tunnelBlockedBy, reason],
@@ -108,29 +78,18 @@ function checkLostLabels(input: PolicyInput): Doubt[] {
   ];
 }
 
-function checkTunnel({ objects, pods, connected, namespaceLabels }: PolicyInput, pairs: Pair[]) {
+function checkTunnel({ objects, pods, connected, namespaceLabels }: PolicyInput, pairs: PodPair[]) {
   const policies = parseNetworkPolicies(objects);
-  const describe = ({ metadata, status }: PodObject): PolicyEndpoint => ({
-    labels: metadata.labels ?? {},
-    namespace: metadata.namespace,
-    namespaceLabels,
-    address: status.podIP,
-  });
-  const evaluate = ({ from, to }: Pair): NetworkPolicyVerdict[] =>
-    DIRECTIONS.map((direction) => {
-      const [pod, peer] = direction === 'Ingress' ? [to, from] : [from, to];
-      return evaluateNetworkPolicies(policies, describe(pod), direction, (rule) =>
-        matchAll([allowsPort(rule, AMBIENT_TUNNEL_PORT), matchPeers(rule, describe(peer))]),
-      );
-    });
+  const evaluate = (pair: PodPair): NetworkPolicyVerdict[] =>
+    evaluateConnection(policies, { ...pair, port: AMBIENT_TUNNEL_PORT }, namespaceLabels);
   const verdicts = pairs.flatMap(evaluate);
   const tunnelBlockedBy = listResponsible(verdicts, false);
   const tunnelOpenedBy = pods
     .filter(({ metadata }) => tunnelBlockedBy.length > 0 && connected.includes(metadata.name))
     .filter((pod) =>
-      listPairs(pods)
+      listPodPairs(pods)
         .filter(({ from, to }) => from === pod || to === pod)
-        .every((pair) => evaluate(pair).some((verdict) => wasBlockedAtCreation(pod, verdict))),
+        .every((pair) => evaluate(pair).some((verdict) => seemsBlockedAtCreation(pod, verdict))),
     )
     .map(({ metadata }) => sanitizeLine(metadata.name));
   const doubt: Doubt = [
@@ -141,8 +100,11 @@ function checkTunnel({ objects, pods, connected, namespaceLabels }: PolicyInput,
   return { tunnelBlockedBy, ...(tunnelOpenedBy.length > 0 && { tunnelOpenedBy }), doubts: [doubt] };
 }
 
-/** A tunnel can outlive a change of the policies, but not its pod. */
-function wasBlockedAtCreation(
+/**
+ * A tunnel can outlive a change of the policies, but not its pod. This is only a hint, because Kubernetes
+ * records no time for the deletion of another policy or for the removal of a field.
+ */
+function seemsBlockedAtCreation(
   { metadata }: PodObject,
   { isAllowed, policies }: NetworkPolicyVerdict,
 ): boolean {
@@ -153,7 +115,7 @@ function wasBlockedAtCreation(
 
 function checkAuthorization(
   input: PolicyInput,
-  pairs: readonly Pair[],
+  pairs: readonly PodPair[],
 ): Pick<MeshResources, 'denial'> & { readonly doubts: readonly Doubt[] } {
   const { objects, pods, peerPorts, identity } = input;
   const policies = parseAuthorizationPolicies(objects);

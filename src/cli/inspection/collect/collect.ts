@@ -6,6 +6,7 @@ import {
   ROLLING_UPDATE,
 } from '../../kubernetes/stateful-set.ts';
 import { type DetectionOverrides, type DiagnoseTarget, formatTarget } from '../request.ts';
+import type { PassedConnectionTests } from './closed-ports.ts';
 import {
   type CollectedEnsembleData,
   type CollectedPod,
@@ -36,16 +37,18 @@ import {
   type DataCollectionDependencies,
   isPodRunning,
 } from './read-pod.ts';
-import { findKubernetesMisconfigurations, NO_RESOURCE_CHECKS } from './resource-checks.ts';
+import { findKubernetesMisconfigurations } from './resource-checks.ts';
 
 export interface DataCollectionOptions {
   readonly target: DiagnoseTarget;
   readonly overrides: DetectionOverrides;
   readonly debugImage: string | null;
-  /** If false, only the quorum state is collected, without logs, events and related Kubernetes objects. */
+  /** If false, only the quorum state and the obstacles to rejoining are collected, without logs and events. */
   readonly explain: boolean;
   /** If true, the explanation of a failure includes the changes to the pods and their ConfigMaps. */
   readonly findsChanges?: boolean;
+  /** Lets repeated inspections share their test connections. */
+  readonly passedTests?: PassedConnectionTests;
 }
 
 /**
@@ -169,9 +172,13 @@ export async function collectEnsembleData(
   };
   const [pods, resources, nodes] = await Promise.all([
     collecting,
-    explain
-      ? findKubernetesMisconfigurations(kubectl, located, profile, countVoters)
-      : NO_RESOURCE_CHECKS,
+    findKubernetesMisconfigurations(
+      kubectl,
+      located,
+      profile,
+      countVoters,
+      explain ? 'all' : 'rejoin',
+    ),
     fetchingNodes,
   ]);
   return {
@@ -205,6 +212,7 @@ export async function collectEnsembleData(
         strategyPatch: formatStrategyPatchCommand(located.set, ROLLING_UPDATE),
       }),
     surroundings: resources.surroundings,
+    ...(resources.unreadKinds.length > 0 && { unreadKinds: resources.unreadKinds }),
     clientServices: resources.clientServices,
     gaps: [...located.gaps, ...pods.flatMap((pod) => pod.gaps), ...resources.gaps, ...gaps],
     damage: [],

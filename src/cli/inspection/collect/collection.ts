@@ -303,7 +303,7 @@ const meshResources = z.strictObject({
     .max(16),
   /** The NetworkPolicies that do not allow the tunnel of ambient mode. */
   tunnelBlockedBy: resourceNames,
-  /** The members that have joined the quorum under those policies, which shows that nothing enforces them. */
+  /** The members that seem to have joined the quorum under those policies, which may therefore not be enforced. */
   tunnelOpenedBy: resourceNames.optional(),
   /** The AuthorizationPolicies that keep a member from reaching these pods on these peer ports in ambient mode. */
   denial: z
@@ -323,6 +323,30 @@ const meshResources = z.strictObject({
   enrolledPods: resourceNames.optional(),
 });
 export type MeshResources = Immutable<z.infer<typeof meshResources>>;
+
+/** Ports of the members that no NetworkPolicy is known to allow. */
+const closedPorts = z.strictObject({
+  policies: resourceNames,
+  ports: z.array(z.number()),
+  /** The pods that receive the connections. */
+  pods: resourceNames,
+  /** False if the result depends on an ipBlock or on the namespace's labels. */
+  isCertain: z.boolean(),
+  /** The result of opening new connections between the members. */
+  test: z.enum(['failed', 'passed', 'untested']),
+  /** One line for each test, or the reason why there was none. */
+  details: printableLinesSchema,
+  /** True if the policies allow the ports once all pods run the current template. */
+  isRepairedByUpdate: z.boolean().optional(),
+});
+export type ClosedPorts = Immutable<z.infer<typeof closedPorts>>;
+
+const networkPolicyCheck = z.strictObject({
+  listError: printableTextSchema.optional(),
+  peers: closedPorts.optional(),
+  clients: closedPorts.optional(),
+});
+export type NetworkPolicyCheck = Immutable<z.infer<typeof networkPolicyCheck>>;
 
 const unknown = z.strictObject({ kind: z.literal('unknown'), reason: printableTextSchema });
 
@@ -415,8 +439,12 @@ export const savedEnsembleDataSchema = z.strictObject({
   /** The command that the StatefulSet needs so that a deleted pod gets the newest template. */
   strategyPatch: printableTextSchema.optional(),
   surroundings: z.array(resourceFinding).max(64),
+  /** The kinds of objects that show whether a member could rejoin, but that could not be listed. */
+  unreadKinds: printableLinesSchema.optional(),
   /** The resources are listed only if the ensemble is not known to be healthy. */
   meshResources: meshResources.optional(),
+  /** The check of the NetworkPolicies outside ambient mode. It is missing if it has found nothing. */
+  networkPolicies: networkPolicyCheck.optional(),
   /** The changes are collected only if the ensemble is not known to be healthy. */
   changes: changeHistorySchema.optional(),
   /** The admission policy that may add the sidecar. It is looked up only if a pod is missing or has such a sidecar. */

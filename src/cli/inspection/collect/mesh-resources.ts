@@ -8,6 +8,7 @@ import {
 } from '../../kubernetes/authorization-policies.ts';
 import { getObjects, type Kubectl } from '../../kubernetes/kubectl.ts';
 import { AMBIENT_REDIRECTION_ANNOTATION, isAmbientPod } from '../../kubernetes/mesh-redirection.ts';
+import { NETWORK_POLICY_RESOURCE } from '../../kubernetes/network-policies.ts';
 import { type PodObject, parseConfigMaps, parseNamespaces } from '../../kubernetes/objects.ts';
 import { listLongRunningContainers } from '../../kubernetes/pods.ts';
 import { parseConfigFile } from '../../kubernetes/settings/config-file.ts';
@@ -31,7 +32,7 @@ const SIDECAR_KINDS = {
 };
 const AMBIENT_KINDS = {
   AuthorizationPolicy: COMMON_KINDS.AuthorizationPolicy,
-  NetworkPolicy: 'networkpolicies.networking.k8s.io',
+  NetworkPolicy: NETWORK_POLICY_RESOURCE,
 };
 
 interface MeshRequest {

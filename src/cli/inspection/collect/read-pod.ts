@@ -66,9 +66,12 @@ process.exit(code);`;
  */
 const SMALL_HEAP_FLAGS = ['--max-old-space-size=16', '--max-semi-space-size=1'];
 
+/** Runs the script that follows it. */
+export const NODE_COMMAND = [NODE, ...SMALL_HEAP_FLAGS, '-e'];
+
 const CAT_COMMANDS: Readonly<Record<ProcFileExecTarget['program'], readonly string[]>> = {
   cat: ['cat'],
-  node: [NODE, ...SMALL_HEAP_FLAGS, '-e', CAT_IN_NODE],
+  node: [...NODE_COMMAND, CAT_IN_NODE],
 };
 
 /**
@@ -208,12 +211,7 @@ export async function startDebugContainer(
   const isOwnImage = /(?:^|\/)quorum-probe(?:[:@]|$)/.test(image);
   const program = isOwnImage ? 'node' : 'cat';
   const idle = isOwnImage
-    ? [
-        NODE,
-        ...SMALL_HEAP_FLAGS,
-        '-e',
-        `setTimeout(() => {}, ${DEBUG_CONTAINER_LIFETIME_SECONDS * 1_000})`,
-      ]
+    ? [...NODE_COMMAND, `setTimeout(() => {}, ${DEBUG_CONTAINER_LIFETIME_SECONDS * 1_000})`]
     : ['sleep', String(DEBUG_CONTAINER_LIFETIME_SECONDS)];
   const reasons = new Set<string>();
   // Try `kubectl debug --profile=restricted` first, because the restricted Pod Security level

@@ -56,6 +56,14 @@ const CHECKS: readonly ((resources: ClusterResources) => KubernetesResourceProbl
   checkOutdatedPods,
 ];
 
+/** The checks that show whether a restarted member could rejoin. A rollout repeats only these. */
+const REJOIN_CHECKS: typeof CHECKS = [
+  checkServiceExists,
+  checkPublishedMembers,
+  checkStrictMtls,
+  checkConfiguredNames,
+];
+
 interface ResourceCheckResults {
   /** The problems that were found. */
   readonly surroundings: readonly KubernetesResourceProblem[];
@@ -63,17 +71,11 @@ interface ResourceCheckResults {
   /** The DNS names of the published pods, by pod name. */
   readonly dnsNames: ReadonlyMap<string, string>;
   readonly publishedAddresses: readonly string[];
+  /** The kinds of objects that `REJOIN_CHECKS` need, but that could not be read. */
+  readonly unreadKinds: readonly string[];
   /** An error message for each kind of object that could not be read. */
   readonly gaps: readonly string[];
 }
-
-export const NO_RESOURCE_CHECKS: ResourceCheckResults = {
-  surroundings: [],
-  clientServices: [],
-  dnsNames: new Map(),
-  publishedAddresses: [],
-  gaps: [],
-};
 
 /**
  * Checks the StatefulSet, Services, ConfigMaps and PodDisruptionBudgets for settings that endanger
@@ -84,25 +86,32 @@ export async function findKubernetesMisconfigurations(
   located: EnsembleKubernetesObjects,
   profile: Profile,
   countVoters: () => Promise<number | null>,
+  scope: 'all' | 'rejoin',
 ): Promise<ResourceCheckResults> {
+  const checksAll = scope === 'all';
+  const unreadKinds: string[] = [];
   const gaps: string[] = [];
   const reportGap = (message: string) => gaps.push(message);
   const get = <T>(kind: string, read: (objects: readonly unknown[]) => T[]) =>
     collectOrReportGap(reportGap, kind, null, async () => {
       const { objects, failure } = await getObjects(kubectl, [kind], read);
       if (failure === null) return objects;
-      if (failure.why !== 'no-such-kind') reportGap(`${kind} cannot be read: ${failure.reason}`);
+      if (failure.why === 'no-such-kind') return null;
+      reportGap(`${kind} cannot be read: ${failure.reason}`);
+      unreadKinds.push(kind);
       return null;
     });
   const [terminatingClaims, services, slices, budgets, policies, minor] = await Promise.all([
-    listTerminatingClaims(kubectl, located.pods),
+    checksAll ? listTerminatingClaims(kubectl, located.pods) : [],
     get('services', parseServices),
     get('endpointslices', parseEndpointSlices),
-    get('poddisruptionbudgets', parseDisruptionBudgets),
+    checksAll ? get('poddisruptionbudgets', parseDisruptionBudgets) : null,
     located.pods.some(hasMeshSidecar) ? get('peerauthentications', parsePeerAuthentications) : null,
-    collectOrReportGap(reportGap, 'the Kubernetes version', null, () =>
-      getKubernetesMinorVersion(kubectl),
-    ),
+    checksAll
+      ? collectOrReportGap(reportGap, 'the Kubernetes version', null, () =>
+          getKubernetesMinorVersion(kubectl),
+        )
+      : null,
   ]);
   if (terminatingClaims === null) reportGap('persistentvolumeclaims cannot be read');
   const resources = {
@@ -117,7 +126,7 @@ export async function findKubernetesMisconfigurations(
     minor,
   };
   const problems = await Promise.all(
-    CHECKS.map((check) =>
+    (checksAll ? CHECKS : REJOIN_CHECKS).map((check) =>
       collectOrReportGap(reportGap, `the Kubernetes objects (${check.name})`, null, () =>
         check(resources),
       ),
@@ -128,6 +137,7 @@ export async function findKubernetesMisconfigurations(
     clientServices: listClientServices(resources),
     dnsNames: listPublishedNames(resources),
     publishedAddresses: listPublishedAddresses(resources),
+    unreadKinds: unreadKinds.filter((kind) => kind !== 'poddisruptionbudgets').sort(),
     gaps,
   };
 }

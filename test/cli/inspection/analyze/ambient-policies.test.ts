@@ -277,10 +277,7 @@ async function assertPolicyCauses(cluster: FakeCluster, expected: readonly strin
   const refusal = expected.find((code) => code === DENIED || code === BLOCKED);
   const { outcome, warnings } = await planRollout(cluster);
   assert.equal(outcome, refusal ?? 'evict');
-  assert.deepEqual(
-    warnings.match(/(?<=\()polic[a-z-]+(?=\))/g) ?? [],
-    expected.filter((code) => code !== refusal).map(removeMark),
-  );
+  assert.deepEqual(warnings.match(/(?<=\()polic[a-z-]+(?=\))/g) ?? [], expected.map(removeMark));
   assert.match(warnings, /sslQuorum=true/);
 }
 

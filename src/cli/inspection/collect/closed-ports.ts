@@ -1,0 +1,221 @@
+/**
+ * Finds the servers' ports that NetworkPolicies close outside Istio's ambient mode. A policy may not be
+ * enforced, and open connections outlive one that is, so only a new connection shows its effect.
+ */
+import { isPeerPort, type Profile } from '../../../model/profile.ts';
+import { sanitizeLine } from '../../../util/terminal.ts';
+import { getObjects, type Kubectl } from '../../kubernetes/kubectl.ts';
+import {
+  evaluateAnyIngress,
+  evaluateConnection,
+  NETWORK_POLICY_RESOURCE,
+  type NetworkPolicy,
+  parseNetworkPolicies,
+} from '../../kubernetes/network-policies.ts';
+import type { PodObject } from '../../kubernetes/objects.ts';
+import type { PodConnection, PolicyVerdict } from '../../kubernetes/policy-match.ts';
+import { listPodPairs, predictReplacements } from '../../kubernetes/replacements.ts';
+import { listNames } from './ambient-policies.ts';
+import type { ClosedPorts, NetworkPolicyCheck } from './collection.ts';
+import { type ConnectionResult, type ConnectionSource, testConnection } from './connection-test.ts';
+import type { KubeletRequests } from './kubelet-requests.ts';
+import type { EnsembleKubernetesObjects } from './locate.ts';
+
+/** A member whose sockets were read. */
+export interface ObservedMember extends ConnectionSource {
+  readonly isInQuorum: boolean;
+  /** The ports that listen on the pod's address. */
+  readonly listeningPorts: readonly number[];
+}
+
+/** The times at which test connections have worked. The servers log each test, so a waiting rollout reuses them. */
+export type PassedConnectionTests = Map<string, number>;
+
+interface PortCheckInput {
+  readonly located: EnsembleKubernetesObjects;
+  readonly profile: Profile;
+  readonly peerPorts: readonly number[];
+  readonly members: ReadonlyMap<string, ObservedMember>;
+  readonly kubelets: KubeletRequests;
+  readonly passedTests: PassedConnectionTests;
+  readonly nowMs: number;
+}
+
+interface PortCheck extends PortCheckInput {
+  readonly policies: readonly NetworkPolicy[];
+}
+
+type Path = PodConnection & PolicyVerdict;
+
+const MAX_TESTS_PER_PORT = 3;
+const PASSED_TEST_LIFETIME_MS = 30_000;
+
+export function fetchNetworkPolicies(kubectl: Kubectl) {
+  return getObjects(kubectl, [NETWORK_POLICY_RESOURCE], (objects) => [
+    ...parseNetworkPolicies(objects),
+  ]);
+}
+
+/** Returns null if the policies allow everything that the ensemble needs. */
+export async function checkNetworkPolicies(
+  { objects: policies, failure }: Awaited<ReturnType<typeof fetchNetworkPolicies>>,
+  input: PortCheckInput,
+): Promise<NetworkPolicyCheck | null> {
+  if (failure !== null && failure.why !== 'no-such-kind') return { listError: failure.reason };
+  if (policies.length === 0) return null;
+  const check = { ...input, policies };
+  const [peers, clients] = await Promise.all([checkPeerPorts(check), checkClientPorts(check)]);
+  return peers || clients ? { ...(peers && { peers }), ...(clients && { clients }) } : null;
+}
+
+async function checkPeerPorts(check: PortCheck): Promise<ClosedPorts | null> {
+  const { pods, set } = check.located;
+  const current = listDoubtfulPaths(pods, check);
+  const tested = current.length === 0 ? null : await testPaths(current, check);
+  if (tested !== null && (tested.isCertain || tested.test !== 'passed')) {
+    const isRepairedByUpdate = (['kept', 'lost'] as const).some(
+      (otherLabels) =>
+        listDoubtfulPaths(predictReplacements(pods, set, otherLabels), check).length === 0,
+    );
+    return { ...tested, isRepairedByUpdate };
+  }
+  const mixed = [...new Set([...pods, ...predictReplacements(pods, set, 'kept')])];
+  const future = listDoubtfulPaths(mixed, check).filter(({ isAllowed }) => isAllowed === false);
+  return future.length === 0
+    ? null
+    : summarize(future, 'untested', [
+        'the policy affects only the pods that the current template will create',
+      ]);
+}
+
+function listDoubtfulPaths(pods: readonly PodObject[], { policies, peerPorts }: PortCheck): Path[] {
+  return listPodPairs(pods)
+    .flatMap((pair) => peerPorts.map((port) => ({ ...pair, port })))
+    .flatMap((connection) =>
+      evaluateConnection(policies, connection).map((verdict) => ({ ...connection, ...verdict })),
+    )
+    .filter(({ isAllowed }) => isAllowed !== true);
+}
+
+/** A policy may close one of several client ports on purpose, such as the one without TLS, or keep clients from some members. */
+async function checkClientPorts(check: PortCheck): Promise<ClosedPorts | null> {
+  const { located, profile, peerPorts, policies } = check;
+  const clientPorts = profile.ports
+    .flatMap((spec) => (isPeerPort(spec) ? [] : spec.ports))
+    .filter((port) => !peerPorts.includes(port));
+  const listeners = located.pods
+    .flatMap((to) =>
+      clientPorts.map((port) => ({ to, port, ...evaluateAnyIngress(policies, to, port) })),
+    )
+    .filter((listener) => isListening(listener, check));
+  if (listeners.length === 0 || listeners.some(({ isAllowed }) => isAllowed !== false)) return null;
+  return await testPaths(
+    listeners.flatMap((listener) => located.pods.map((from) => ({ ...listener, from }))),
+    check,
+  );
+}
+
+function isListening({ to, port }: Omit<PodConnection, 'from'>, { members }: PortCheck): boolean {
+  return members.get(to.metadata.name)?.listeningPorts.includes(port) === true;
+}
+
+async function testPaths(paths: readonly Path[], check: PortCheck): Promise<ClosedPorts> {
+  const results = await Promise.all(
+    selectTests(paths, check).map(async (path) => ({ ...path, ...(await testPath(path, check)) })),
+  );
+  const describe = ({ from, to, port }: Path, outcome: string): string =>
+    `a new connection from ${from.metadata.name} to port ${port} of ${to.metadata.name} ${outcome}`;
+  const failed = results.filter(({ state }) => state === 'silent' || state === 'refused');
+  if (failed.length > 0) {
+    const hasFailed = ({ port }: Path): boolean => failed.some((one) => one.port === port);
+    const hasPassed = ({ port }: Path): boolean =>
+      results.some((one) => one.port === port && one.state === 'open');
+    return summarize(
+      paths.filter((path) => hasFailed(path) || (path.isAllowed === false && !hasPassed(path))),
+      'failed',
+      failed.map((one) =>
+        describe(one, one.state === 'refused' ? 'was rejected' : 'got no answer'),
+      ),
+    );
+  }
+  const passed = results.filter(({ state }) => state === 'open');
+  const untested = paths.filter(({ port }) => !passed.some((one) => one.port === port));
+  if (untested.length === 0)
+    return summarize(
+      paths,
+      'passed',
+      passed.map((one) => describe(one, 'worked')),
+    );
+  const [reason = 'no two running members are available for a test of that port'] = results.flatMap(
+    (one) => (one.state === 'untested' ? one.reason : []),
+  );
+  return summarize(untested, 'untested', [reason]);
+}
+
+/** Prefers listening members of the quorum, because a connection to any other member can fail without a policy. */
+function selectTests(paths: readonly Path[], check: PortCheck): Path[] {
+  const { members, profile } = check;
+  // The receiver of a state transfer accepts a single connection, which a test must not take.
+  const temporaryPorts = profile.ports
+    .flatMap((spec) => (isPeerPort(spec) && spec.listens === 'optional' ? spec.ports : []))
+    .filter((port) =>
+      [...members.values()].some(({ listeningPorts }) => !listeningPorts.includes(port)),
+    );
+  const isRunning = ({ metadata }: PodObject): boolean =>
+    members.has(metadata.name) && !metadata.deletionTimestamp;
+  const possible = paths.filter(
+    ({ from, to, port }) =>
+      from !== to && isRunning(from) && isRunning(to) && !temporaryPorts.includes(port),
+  );
+  return [...new Set(possible.map(({ port }) => port))].flatMap((port) => {
+    const all = possible.filter((path) => path.port === port);
+    const closed = prefer(all, ({ isAllowed }) => isAllowed === false);
+    const listening = prefer(closed, (path) => isListening(path, check));
+    const working = prefer(listening, ({ from, to }) =>
+      [from, to].every(({ metadata }) => members.get(metadata.name)?.isInQuorum),
+    );
+    return [...new Map(working.map((path) => [path.to, path])).values()].slice(
+      0,
+      MAX_TESTS_PER_PORT,
+    );
+  });
+}
+
+function prefer(paths: readonly Path[], isBetter: (path: Path) => boolean): readonly Path[] {
+  return paths.some(isBetter) ? paths.filter(isBetter) : paths;
+}
+
+async function testPath(path: Path, check: PortCheck): Promise<ConnectionResult> {
+  const { located, policies, members, kubelets, passedTests, nowMs } = check;
+  const { from, to, port } = path;
+  // The key changes with every replaced pod, so each eviction has a test of its own.
+  const key = JSON.stringify([
+    [from.metadata.name, to.metadata.name, port],
+    [...located.pods, ...policies].map(({ metadata }) => [metadata.uid, metadata.generation]),
+  ]);
+  const passedMs = passedTests.get(key);
+  if (passedMs !== undefined && nowMs - passedMs < PASSED_TEST_LIFETIME_MS)
+    return { state: 'open' };
+  const source = members.get(from.metadata.name) ?? { isMeshed: false, reader: null };
+  const result = await testConnection(kubelets.getClient(from), path, source);
+  if (result.state === 'open') passedTests.set(key, nowMs);
+  // Some network plugins reject a connection in the same way as a port without a listener.
+  return result.state === 'refused' && !isListening(path, check)
+    ? { state: 'untested', reason: `${to.metadata.name} does not listen on port ${port}` }
+    : result;
+}
+
+function summarize(
+  paths: readonly Path[],
+  test: ClosedPorts['test'],
+  details: readonly string[],
+): ClosedPorts {
+  return {
+    policies: listNames(paths.flatMap(({ policies }) => policies)),
+    ports: [...new Set(paths.map(({ port }) => port))],
+    pods: [...new Set(paths.map(({ to }) => sanitizeLine(to.metadata.name)))].sort(),
+    isCertain: paths.some(({ isAllowed }) => isAllowed === false),
+    test,
+    details: details.map((line) => sanitizeLine(line)),
+  };
+}
