@@ -1,6 +1,7 @@
 import { MESH_KINDS, type MeshKind } from '../model/link.ts';
 import { ROLLOUT_RISKS } from '../model/rollout-risks.ts';
 import type { SocketSourceName, StatusQueryTarget } from '../model/settings.ts';
+import { POD_MANAGEMENT_POLICIES } from '../model/settings.ts';
 import { DEFAULT_PROFILE } from '../profiles/index.ts';
 import {
   normalizeHostName,
@@ -242,6 +243,14 @@ export const READINESS_OPTIONS = {
     default: 'true',
     help: 'Whether a member whose name is not in DNS is ready until its first quorum forms, for at most ten minutes. A new StatefulSet needs true if its headless Service hides unready pods. Use false if the Service has publishNotReadyAddresses.',
   }),
+  podManagementPolicy: defineServeOption(
+    'pod-management-policy',
+    createEnumOptionType(POD_MANAGEMENT_POLICIES),
+    {
+      default: 'OrderedReady',
+      help: "The StatefulSet's podManagementPolicy. With OrderedReady and --bootstrap=false, a member without a quorum is ready while another pod does not exist, so that Kubernetes creates that pod. Parallel turns this exception off.",
+    },
+  ),
   leaderServes: defineOption('leader-serves', YES_OR_NO, {
     help: 'Whether the leader serves clients (leaderServes in zoo.cfg). With no, a leader is ready even though it reports that it is not serving. The default comes from the members file, and is otherwise yes.',
   }),

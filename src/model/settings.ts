@@ -153,6 +153,8 @@ export interface EvaluationSettings {
    */
   readonly persistMs: number;
   readonly bootstrap: boolean;
+  /** If the policy is unknown, the StatefulSet may wait for this pod, as with `OrderedReady`. */
+  readonly podManagementPolicy?: PodManagementPolicy;
   /**
    * The UIDs that the monitored server runs as. If the list is empty, they are inferred from the
    * owners of the listening sockets.
@@ -165,3 +167,6 @@ export interface EvaluationSettings {
  * lasts, so it reports readiness and problems without the usual delays.
  */
 export const ONE_SHOT_SETTINGS = { settleMs: 0, persistMs: 0, bootstrap: false } as const;
+
+export const POD_MANAGEMENT_POLICIES = ['OrderedReady', 'Parallel'] as const;
+export type PodManagementPolicy = (typeof POD_MANAGEMENT_POLICIES)[number];

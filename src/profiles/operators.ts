@@ -45,6 +45,8 @@ export interface OperatorKind {
    * it is safe.
    */
   readonly findGateObstacle: (resource: CustomResource) => string | null;
+  /** Returns true if neither the StatefulSet nor the operator waits for a ready pod before it creates another. */
+  readonly hasParallelPods?: (resource: CustomResource) => boolean;
   /** Whether the operator creates a NetworkPolicy that only opens the server's own ports. */
   readonly createsNetworkPolicy?: boolean;
 }
@@ -199,6 +201,9 @@ export const OPERATORS: readonly OperatorKind[] = [
     members: createPodNameLister(1, (name, index) => `${name}-server-${index}.${name}-nodes`),
     // The RabbitMQ operator uses Parallel pod management (`internal/resource/statefulset.go` in its
     // source), so a quorum-based readinessProbe is safe only with the OnDelete update strategy.
+    hasParallelPods: ({ value }) =>
+      getField(value, 'spec', 'override', 'statefulSet', 'spec', 'podManagementPolicy') !==
+      'OrderedReady',
     findGateObstacle: ({ value }) =>
       getField(value, 'spec', 'override', 'statefulSet', 'spec', 'updateStrategy', 'type') ===
       'OnDelete'

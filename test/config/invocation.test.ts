@@ -35,6 +35,7 @@ test('runs serve with the defaults if there are no arguments', async () => {
       mesh: 'auto',
       settleMs: 5000,
       persistMs: 10_000,
+      podManagementPolicy: 'OrderedReady',
       bootstrap: true,
       certificateFile: null,
       serverUids: [],

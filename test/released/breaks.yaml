@@ -503,3 +503,12 @@
   do: If a pod stays unready with the finding `members-file-missing`, check the path.
   gone: []
   after: 0.6.0
+- what: "`inject --gate` tells the sidecar of a Parallel StatefulSet its policy, so `/readyz` and `/healthz` answer 503 while too few pods exist for a quorum."
+  wasWrong: The last pod stayed ready and in its Service without a quorum, although nothing waited for it.
+  why: Only an OrderedReady StatefulSet needs a ready pod to create the next one.
+  do: >-
+    Run `inject` again, with `--image-release` if the tag names no release. Without `inject`, set `QUORUM_PROBE_POD_MANAGEMENT_POLICY=Parallel`.
+    [Change that setting](deploy/OPERATIONS.md#moving-to-orderedready) before you move to OrderedReady.
+  isRequired: true
+  gone: []
+  after: 0.7.0

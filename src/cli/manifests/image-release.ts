@@ -13,6 +13,7 @@ export const FIRST_RELEASES = {
   fittedContainer: '0.6.0',
   /** Earlier releases exit if the members file does not exist yet. */
   waitsForMembersFile: '0.7.0',
+  podManagementPolicy: '0.8.0',
 };
 
 /** Ends each message that rests on the release of the image. */

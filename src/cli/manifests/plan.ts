@@ -14,6 +14,7 @@ import { PROFILES } from '../../profiles/index.ts';
 import type { ContainerObject } from '../kubernetes/objects.ts';
 import type { ServerAccess } from '../kubernetes/pod-login.ts';
 import { CONTAINER_NAME, summarizeContainer } from '../kubernetes/pods.ts';
+import { hasParallelPodManagement } from '../kubernetes/stateful-set.ts';
 import {
   explainMissingQuorumOfSet,
   findNonVotingRoleSetting,
@@ -225,6 +226,7 @@ export function planInjection(
     service: serviceName || null,
     replicas: Math.max(replicas ?? 1, 1),
     firstOrdinal: ordinals?.start ?? 0,
+    isParallel: hasParallelPodManagement(set),
     overrides: { ...derived, ...manual },
   };
   const access = readServerAccess(set, profile, manifests, options.loginKeys);

@@ -168,7 +168,8 @@ export function generateOperatorPolicies(
         `${title}: cannot determine the voting members from the input manifests; set --members${alternative}`,
       );
     }
-    const members = { service: null, replicas: 1, firstOrdinal: 0, overrides };
+    const isParallel = operator.hasParallelPods?.(resource) ?? false;
+    const members = { service: null, replicas: 1, firstOrdinal: 0, isParallel, overrides };
     // The operator creates the pod later and may set a pod-level `runAsUser`. The sidecar gets an
     // explicit user ID so that it does not inherit that user.
     const plan = resolveSidecarSettings(title, operator.profile, options, members, SIDECAR_USER_ID);

@@ -13,8 +13,10 @@ import {
   type FileMount,
   getMountedLogin,
   listSecretMounts,
+  needsPodManagementPolicy,
   SIDECAR_HTTP_PORT,
   type SidecarPlan,
+  understandsPodManagementPolicy,
 } from './sidecar.ts';
 
 /** Stands in for the pod, whose name and namespace are not known until it runs. */
@@ -36,6 +38,11 @@ function listReleaseRequirements(plan: SidecarPlan) {
       option: '--set also-ask',
       since: FIRST_RELEASES.alsoAsk,
       alternative: '--ask',
+    },
+    plan.settings?.has('pod-management-policy') === true && {
+      option: '--set pod-management-policy',
+      since: FIRST_RELEASES.podManagementPolicy,
+      alternative: 'the default',
     },
   ].filter((requirement) => requirement !== false);
 }
@@ -125,9 +132,15 @@ function warnAboutUnknownRelease(plan: SidecarPlan): Advice {
   return `the image's tag names no release of quorum-probe, so the container can differ from the one that an earlier inject wrote${requirements.join('')}. State the release with --image-release=VERSION`;
 }
 
+function warnAboutReadySurvivor(plan: SidecarPlan): Advice {
+  if (!needsPodManagementPolicy(plan) || understandsPodManagementPolicy(plan)) return null;
+  return `a member without a quorum stays ready while other pods do not exist, because inject can tell only a sidecar of ${FIRST_RELEASES.podManagementPolicy} or newer that the StatefulSet is Parallel. ${STATE_RELEASE_ADVICE}`;
+}
+
 export function adviseOnSettings(plan: SidecarPlan): readonly Advice[] {
   return [
     warnAboutUnknownRelease(plan),
+    warnAboutReadySurvivor(plan),
     ...(plan.fileMounts ?? []).map(
       ({ name, mountPath }) =>
         `the sidecar mounts the server's volume ${name} read-only at ${mountPath}, including any other files in it. Check that the sidecar's user can read the file that --set names, and run inject again if the volume is renamed`,

@@ -87,6 +87,8 @@ export interface MembershipConfig {
   readonly service: string | null;
   readonly replicas: number;
   readonly firstOrdinal: number;
+  /** True if the pods are known to belong to a StatefulSet with `podManagementPolicy: Parallel`. */
+  readonly isParallel?: boolean;
   readonly overrides: EnvOverrides;
 }
 
@@ -397,6 +399,16 @@ const REPLACED_OPTIONS: Readonly<Record<string, readonly string[]>> = {
   'ensemble-size': ['service', 'replicas', 'first-ordinal'],
 };
 
+/** With BOOTSTRAP=false, a sidecar that is not told assumes that its StatefulSet may wait for it. */
+export function needsPodManagementPolicy({ isParallel, gate, settings }: SidecarPlan): boolean {
+  if (settings?.has('pod-management-policy')) return false;
+  return isParallel === true && (gate || settings?.has('bootstrap') === true);
+}
+
+export function understandsPodManagementPolicy({ release }: SidecarPlan): boolean {
+  return release !== undefined && !isOlderThan(release, FIRST_RELEASES.podManagementPolicy);
+}
+
 /** Builds the sidecar's variables that have the same value in every pod. */
 export function buildVariables(plan: SidecarPlan): Readonly<Record<string, string>> {
   const { overrides, firstOrdinal, ask, healthPort, webConfigSecret } = plan;
@@ -428,6 +440,8 @@ export function buildVariables(plan: SidecarPlan): Readonly<Record<string, strin
     // BOOTSTRAP=false tells the sidecar that a missing DNS record means a missing pod. This holds
     // with `--gate`, because `--gate` requires a Service that also publishes unready pods.
     QUORUM_PROBE_BOOTSTRAP: plan.gate && 'false',
+    QUORUM_PROBE_POD_MANAGEMENT_POLICY:
+      needsPodManagementPolicy(plan) && understandsPodManagementPolicy(plan) && 'Parallel',
   };
   const settings = [...(plan.settings ?? [])];
   const replaced = settings

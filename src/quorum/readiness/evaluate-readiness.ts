@@ -231,7 +231,8 @@ function toMissingPodInput(input: ReadinessInput, everInQuorum: boolean): Missin
         inQuorum: response?.kind === 'answered' ? response.report.inQuorum : null,
       };
     });
-  return { siblings, majority, everInQuorum, nowMs: observation.nowMs };
+  const { podManagementPolicy } = settings;
+  return { podManagementPolicy, siblings, majority, everInQuorum, nowMs: observation.nowMs };
 }
 
 /**

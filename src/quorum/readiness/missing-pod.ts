@@ -12,6 +12,7 @@
  * member gets those results for pods that exist.
  */
 import type { DnsAnswer } from '../../model/names.ts';
+import type { PodManagementPolicy } from '../../model/settings.ts';
 
 interface SiblingPod {
   readonly name: string;
@@ -27,6 +28,7 @@ interface SiblingPod {
 }
 
 export interface MissingPodInput {
+  readonly podManagementPolicy?: PodManagementPolicy | undefined;
   readonly siblings: readonly SiblingPod[];
   /** The number of votes that a quorum needs, or `null` if it is unknown. */
   readonly majority: number | null;
@@ -102,6 +104,8 @@ export function findMissingPodBlockedByReadiness(
   input: MissingPodInput,
   state: MissingPodState,
 ): string | null {
+  // A Parallel StatefulSet creates its pods whether or not the others are ready.
+  if (input.podManagementPolicy === 'Parallel') return null;
   const { siblings, majority, nowMs } = input;
   const missing = siblings.flatMap((pod) => {
     const sinceMs = getMissingSinceMs(pod, nowMs);

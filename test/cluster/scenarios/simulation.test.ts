@@ -25,16 +25,21 @@ async function withController<T>(
   }
 }
 
+/** `inject --gate` gives a Parallel StatefulSet OnDelete, and turns the missing-pod rule off. */
+const SUPPORTED_GATES: readonly Gate[] = [
+  readShippedGate(),
+  { ...readShippedGate(), podManagementPolicy: 'Parallel', isOnDelete: true },
+];
+
 for (const release of RELEASES) {
-  for (const size of [3, 5]) {
-    clusterCase(
-      'whole',
-      `the Kubernetes ${release} controller causes no avoidable quorum loss in a simulation of ${size} gated members`,
-      () =>
-        withController(release, (controller) =>
-          assertGateIsSafe(readShippedGate(), size, controller),
-        ),
-    );
+  for (const gate of SUPPORTED_GATES) {
+    for (const size of [3, 5]) {
+      clusterCase(
+        'whole',
+        `the Kubernetes ${release} controller causes no avoidable quorum loss in a simulation of ${size} gated members with ${gate.podManagementPolicy}`,
+        () => withController(release, (controller) => assertGateIsSafe(gate, size, controller)),
+      );
+    }
   }
 }
 

@@ -1,4 +1,5 @@
 import type { DnsAnswer } from '../../../src/model/names.ts';
+import type { PodManagementPolicy } from '../../../src/model/settings.ts';
 import {
   findMissingPodBlockedByReadiness,
   INITIAL_MISSING_POD_STATE,
@@ -22,7 +23,10 @@ export function createProbe(
   self: Member,
   members: readonly Member[],
   dns: NameServer,
-  detectionMs: number,
+  {
+    detectionMs,
+    podManagementPolicy,
+  }: { detectionMs: number; podManagementPolicy: PodManagementPolicy },
 ): Probe {
   const answers = new Map<Member, DnsAnswer>();
   const majority = countMajority(members);
@@ -69,7 +73,7 @@ export function createProbe(
       const siblings = members
         .filter((member) => member !== self)
         .map((member) => observeSibling(member, nowMs));
-      const input = { siblings, majority, everInQuorum, nowMs };
+      const input = { podManagementPolicy, siblings, majority, everInQuorum, nowMs };
       state = updateMissingPodState(state, input, inQuorum);
       if (inQuorum) return true;
       return (

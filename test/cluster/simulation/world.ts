@@ -15,6 +15,7 @@ import { createProbe, type Probe } from './probe.ts';
 /** How a StatefulSet is gated. */
 export interface Gate {
   readonly podManagementPolicy: 'OrderedReady' | 'Parallel';
+  readonly isOnDelete?: true;
   readonly minReadySeconds: number;
   readonly periodSeconds: number;
   readonly failureThreshold: number;
@@ -111,7 +112,7 @@ export async function simulate(
     member.serverAtMs = member.addressAtMs + between([1000, 8000]);
     member.misconfigured = pod.metadata.annotations?.['misconfigured'] === 'true';
     if (member.fault?.kind === 'hung') member.fault = null;
-    const probe = createProbe(member, members, dns, gate.detectionMs);
+    const probe = createProbe(member, members, dns, gate);
     kubelets.set(member, { probe, phaseMs: between([0, 3000]), failures: 0 });
   };
   const terminate = (member: Member, seconds: readonly [number, number]): void => {
@@ -244,7 +245,9 @@ function createStatefulSet(namespace: string, replicas: number, gate: Gate): Sta
     serviceName: 'zookeeper',
     selector: { matchLabels: labels },
     revisionHistoryLimit: 10,
-    updateStrategy: { type: 'RollingUpdate', rollingUpdate: { partition: 0 } },
+    updateStrategy: gate.isOnDelete
+      ? { type: 'OnDelete' }
+      : { type: 'RollingUpdate', rollingUpdate: { partition: 0 } },
     template: {
       metadata: { labels },
       spec: { containers: [{ name: 'zookeeper', image: 'zookeeper' }] },

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { DnsAnswer, PodIdentity } from '../../../src/model/names.ts';
+import type { PodManagementPolicy } from '../../../src/model/settings.ts';
 import type { Socket } from '../../../src/model/socket.ts';
 import {
   findMissingPodBlockedByReadiness,
@@ -71,12 +72,13 @@ const ADDRESSES = ['10.0.0.1', '10.0.0.2', '10.0.0.3'] as const;
 const LOOKING = member(ADDRESSES[0], 'other');
 const LEARNER = [...LOOKING, row(`${ADDRESSES[0]}:40000`, `${ADDRESSES[1]}:2888`)];
 
-function startProbe(bootstrap = false): ScanSequence {
+function startProbe(bootstrap = false, podManagementPolicy?: PodManagementPolicy): ScanSequence {
   return startScans({
     ensemble: listByName('zk-0.zk', 'zk-1.zk', 'zk-2.zk'),
     podName: 'zk-0',
     identity: IDENTITY,
     bootstrap,
+    ...(podManagementPolicy && { podManagementPolicy }),
   });
 }
 
@@ -192,3 +194,16 @@ test('the rule does not apply if the bootstrap rule is enabled', () => {
     false,
   );
 });
+
+for (const [podManagementPolicy, expected] of [
+  ['Parallel', { ready: false, verdict: 'broken' }],
+  ['OrderedReady', { ready: true, verdict: 'degraded' }],
+] as const) {
+  test(`the last of three pods is ${expected.verdict} with ${podManagementPolicy}`, () => {
+    const probe = startProbe(false, podManagementPolicy);
+    const gone = { deniedSinceMs: 0 };
+    const names = buildAnswers(MINUTE, ['published', gone, gone]);
+    const { ready, verdict } = probe.scan(MINUTE, LOOKING, { names });
+    assert.deepEqual({ ready, verdict }, expected);
+  });
+}
