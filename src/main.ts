@@ -1,4 +1,7 @@
 #!/usr/bin/env node
+// Without a command, the program is the sidecar, which commands/serve/serve.ts starts.
+// commands/dispatch.ts lists the other commands.
+//
 // This file imports only types, so that the signal handlers are installed before the slow module
 // loading. As PID 1 of a container, the process would lose a signal that arrives without a handler.
 import type { SignalHandler } from './commands/process.ts';
@@ -11,7 +14,7 @@ let handleSignal: SignalHandler = (signal) =>
 process.on('SIGTERM', () => handleSignal('SIGTERM'));
 process.on('SIGINT', () => handleSignal('SIGINT'));
 
-const { runCommandAndExit: runProcess } = await import('./commands/process.ts');
-await runProcess(isSidecar, (next) => {
+const { runCommandAndExit } = await import('./commands/process.ts');
+await runCommandAndExit(isSidecar, (next) => {
   handleSignal = next;
 });

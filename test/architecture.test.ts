@@ -326,7 +326,7 @@ test('child processes, threads and native libraries are each used in only one fi
   ]);
   // The one thread, which checks passwords where there are any.
   assert.deepEqual(importing(/^(?:node:)?worker_threads$/), ['http/auth/passwords.ts']);
-  assert.deepEqual(importing(/^systeminformation/), ['collectors/interfaces.ts']);
+  assert.deepEqual(importing(/^systeminformation/), ['collectors/node-load.ts']);
   assert.deepEqual(importing(/^koffi/), ['sockets/netlink.ts']);
 });
 

@@ -1,10 +1,8 @@
 import { readFileSync } from 'node:fs';
-import { cpus, loadavg, networkInterfaces } from 'node:os';
+import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
-// Importing only this file of the `systeminformation` package saves 1.6 MiB of memory.
-import { mem } from 'systeminformation/lib/memory.js';
 import { memoizeLast } from '../model/collections.ts';
-import type { InterfaceReport, NodeLoad } from '../model/report.ts';
+import type { InterfaceReport } from '../model/report.ts';
 import type { Address } from '../model/socket.ts';
 import { readInterfaceCounters } from '../sockets/proc.ts';
 
@@ -87,20 +85,5 @@ function readDeviceInfo(sysRoot: string, name: string): Pick<InterfaceInfo, 'mtu
   return {
     mtu: /^[1-9]\d{0,8}$/.test(mtu) ? Number(mtu) : null,
     state: read('operstate') || 'unknown',
-  };
-}
-
-/**
- * Creates a function that reads the load average and memory of the Kubernetes node. The load average
- * comes from `node:os`, because the `systeminformation` package would start a shell, which the
- * container image lacks.
- */
-export function createNodeLoadReader(): () => Promise<NodeLoad> {
-  // The CPUs are counted once, because `cpus()` opens a file for each CPU of the node.
-  const cpuCount = cpus().length;
-  return async () => {
-    const { available, total } = await mem();
-    const [lastMinute = 0] = loadavg();
-    return { load: lastMinute, cpus: cpuCount, availableBytes: available, memoryBytes: total };
   };
 }

@@ -2,13 +2,13 @@ import express, {
   type ErrorRequestHandler,
   type Express,
   type RequestHandler,
-  type Router,
+  Router,
 } from 'express';
 import type { SidecarStateReader } from '../model/agent-view.ts';
 import { createReportRouter } from './api.ts';
-import { createHealthRouter } from './health.ts';
-import { createMetricsRouter, type MetricsOptions } from './metrics.ts';
-import { createStopAllowedRouter, type StopRequestHandler } from './stop-allowed.ts';
+import { createHealthHandlers } from './health.ts';
+import { createMetricsHandler, type MetricsOptions } from './metrics.ts';
+import { createStopAllowedHandler, type StopRequestHandler } from './stop-allowed.ts';
 
 export interface SidecarHttpAppOptions extends MetricsOptions {
   /**
@@ -29,6 +29,20 @@ export interface SidecarHttpAppOptions extends MetricsOptions {
   readonly onError: (error: unknown) => void;
 }
 
+/** The kubelet calls these routes, so the apps register them before any authentication. */
+function createKubeletRouter(
+  view: SidecarStateReader,
+  { watched, stops }: Pick<SidecarHttpAppOptions, 'watched' | 'stops'>,
+): Router {
+  const health = createHealthHandlers(view, watched);
+  return Router({ caseSensitive: true })
+    .get('/livez', health.livez)
+    .get('/readyz', health.readyz)
+    .get('/readyz/:check', health.oneCheck)
+    .get('/healthz', health.healthz)
+    .get('/stop-allowed', createStopAllowedHandler(stops));
+}
+
 /**
  * Creates the Express app that serves the health endpoints, metrics, API and status page. The app
  * accepts only GET and HEAD. Its handlers serve the latest health report, so a request never causes
@@ -38,12 +52,13 @@ export function createSidecarHttpApp(
   view: SidecarStateReader,
   options: SidecarHttpAppOptions,
 ): Express {
-  const app = createBaseApp(view, options);
+  const app = createBaseApp();
+  app.use(createKubeletRouter(view, options));
   if (options.authenticate !== null) app.use(options.authenticate);
-  app.use(createMetricsRouter(view, options));
-  app.use(createReportRouter(view));
-  app.use(options.ensembleApi);
-  app.use(options.page);
+  app.get('/metrics', createMetricsHandler(view, options));
+  app.use(createReportRouter(view)); // /api/v1/report
+  app.use(options.ensembleApi); // /api/v1/events, /api/v1/ensemble
+  app.use(options.page); // /, /runbook
   app.use((_request, response) => {
     response
       .status(404)
@@ -64,7 +79,8 @@ export function createHealthApp(
   view: SidecarStateReader,
   { onError, ...options }: Pick<SidecarHttpAppOptions, 'watched' | 'stops' | 'onError'>,
 ): Express {
-  const app = createBaseApp(view, options);
+  const app = createBaseApp();
+  app.use(createKubeletRouter(view, options));
   app.use((_request, response) => {
     response
       .status(404)
@@ -75,22 +91,13 @@ export function createHealthApp(
   return app;
 }
 
-/**
- * Creates an Express app with the endpoints that the kubelet calls. They are registered first, so
- * that middleware that is added later, such as authentication, cannot reject the kubelet.
- */
-function createBaseApp(
-  view: SidecarStateReader,
-  { watched, stops }: Pick<SidecarHttpAppOptions, 'watched' | 'stops'>,
-): Express {
+function createBaseApp(): Express {
   const app = express();
   app.disable('x-powered-by');
   // Responses are never cached, so computing an ETag would waste CPU.
   app.disable('etag');
   app.use(setSecurityHeaders);
   app.use(rejectWriteMethods);
-  app.use(createHealthRouter(view, watched));
-  app.use(createStopAllowedRouter(stops));
   return app;
 }
 

@@ -1,4 +1,4 @@
-import { type Request, type Response, Router } from 'express';
+import type { Request, RequestHandler, Response } from 'express';
 import type { SidecarStateReader } from '../model/agent-view.ts';
 import {
   formatPrimaryFinding,
@@ -25,34 +25,38 @@ const MAX_EXCLUDES = 16;
  * exclusion changed the status code, a member could become ready before it has synced with the
  * leader, or while the sidecar cannot read the socket table.
  */
-export function createHealthRouter(view: SidecarStateReader, watched: MonitoredTargets): Router {
-  const router = Router({ caseSensitive: true });
+export function createHealthHandlers(
+  view: SidecarStateReader,
+  watched: MonitoredTargets,
+): Record<'livez' | 'readyz' | 'healthz' | 'oneCheck', RequestHandler> {
   const countSockets = () => countSocketsByPort(view.report(), watched);
-  router.get('/livez', (request, response) => {
-    sendResult(request, response, checkLiveness(view), countSockets);
-  });
-  router.get('/readyz', (request, response) => {
-    sendResult(request, response, checkReadiness(view, watched), countSockets);
-  });
-  router.get('/healthz', (request, response) => {
-    sendResult(request, response, checkHealth(view.report(), watched), countSockets);
-  });
-  router.get('/readyz/:check', (request, response) => {
-    const checks = listHealthChecks(view.report(), watched);
-    const check = checks.find(({ name }) => name === request.params.check);
-    if (check) {
-      const passed = check.status === 'pass' || check.status === 'warn';
-      const endpoint = `readyz/${check.name}`;
-      const result = { endpoint, passed, checks: [check], reason: null };
-      sendResult(request, response, result, countSockets);
-    } else {
-      const reason = `no such check; the checks are: ${checks.map(({ name }) => name).join(', ')}`;
-      response.status(404);
-      if (wantsJson(request)) response.json({ status: 'failed', reason, checks: [], warnings: [] });
-      else response.type('text/plain').send(`${reason}\n`);
-    }
-  });
-  return router;
+  return {
+    livez(request, response) {
+      sendResult(request, response, checkLiveness(view), countSockets);
+    },
+    readyz(request, response) {
+      sendResult(request, response, checkReadiness(view, watched), countSockets);
+    },
+    healthz(request, response) {
+      sendResult(request, response, checkHealth(view.report(), watched), countSockets);
+    },
+    oneCheck(request, response) {
+      const checks = listHealthChecks(view.report(), watched);
+      const check = checks.find(({ name }) => name === request.params['check']);
+      if (check) {
+        const passed = check.status === 'pass' || check.status === 'warn';
+        const endpoint = `readyz/${check.name}`;
+        const result = { endpoint, passed, checks: [check], reason: null };
+        sendResult(request, response, result, countSockets);
+      } else {
+        const reason = `no such check; the checks are: ${checks.map(({ name }) => name).join(', ')}`;
+        response.status(404);
+        if (wantsJson(request))
+          response.json({ status: 'failed', reason, checks: [], warnings: [] });
+        else response.type('text/plain').send(`${reason}\n`);
+      }
+    },
+  };
 }
 
 function checkLiveness(view: SidecarStateReader): HealthResult {

@@ -1,4 +1,4 @@
-import { Router } from 'express';
+import type { RequestHandler } from 'express';
 import { Counter, Gauge, Registry } from 'prom-client';
 import type { SidecarStateReader } from '../model/agent-view.ts';
 import { memoizeLast } from '../model/collections.ts';
@@ -25,10 +25,10 @@ export interface MetricsOptions {
  * Serves `GET /metrics`. The response is always 200 in Prometheus text format 0.0.4, regardless of
  * the Accept header.
  */
-export function createMetricsRouter(
+export function createMetricsHandler(
   view: SidecarStateReader,
   { watched, build, logLinesDropped }: MetricsOptions,
-): Router {
+): RequestHandler {
   const readProcess = createProcessStatsReader();
   const { contentType, render } = createMetricsRenderer(METRICS, () =>
     view.countError('collect-failed'),
@@ -52,14 +52,12 @@ export function createMetricsRouter(
   const renderCached = memoizeLast((_second: number, report: Report, ready: boolean) =>
     renderMetricsBody(report, ready),
   );
-  const router = Router();
-  router.get('/metrics', async (_request, response) => {
+  return async (_request, response) => {
     const report = view.report();
     const second = Math.floor(performance.now() / 1_000);
     const text = await renderCached(second, report, isReady(view, report));
     response.set('Content-Type', contentType).send(text);
-  });
-  return router;
+  };
 }
 
 /** A registered metric and its latest samples. */

@@ -1,4 +1,4 @@
-import { type Request, type Response, Router } from 'express';
+import type { Request, RequestHandler, Response } from 'express';
 import { type StopAnswer, toCheckResult } from '../model/stop-checks.ts';
 import { replaceControlCharacters } from '../util/terminal.ts';
 import { hasJsonParameter } from './health.ts';
@@ -35,8 +35,7 @@ const MS_PER_UNIT: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_0
  * are not told that this member is about to stop. With `format=json`, the body also says whether an
  * allowed stop is safe, and lists the checks.
  */
-export function createStopAllowedRouter(handler: StopRequestHandler): Router {
-  const router = Router({ caseSensitive: true });
+export function createStopAllowedHandler(handler: StopRequestHandler): RequestHandler {
   const pending = new Map<Response, PendingRequest>();
 
   function hold(request: Request, response: Response, waitMs: number): void {
@@ -67,7 +66,7 @@ export function createStopAllowedRouter(handler: StopRequestHandler): Router {
     });
   }
 
-  router.get('/stop-allowed', async (request, response) => {
+  return async (request, response) => {
     const waitMs = parseWaitMs(request.query['wait']);
     if (waitMs === null) {
       const text =
@@ -77,8 +76,7 @@ export function createStopAllowedRouter(handler: StopRequestHandler): Router {
     }
     if (waitMs === 0 || request.method === 'HEAD') sendDecision(response, await handler.decide());
     else hold(request, response, waitMs);
-  });
-  return router;
+  };
 }
 
 /**

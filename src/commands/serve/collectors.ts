@@ -12,7 +12,8 @@ import {
   createDnsPoller,
   createMissingPodCheck,
 } from '../../collectors/dns.ts';
-import { createNodeLoadReader, watchNetworkInterfaces } from '../../collectors/interfaces.ts';
+import { watchNetworkInterfaces } from '../../collectors/interfaces.ts';
+import { createNodeLoadReader } from '../../collectors/node-load.ts';
 import { probePort } from '../../collectors/port-test.ts';
 import { watchMembersFile } from '../../collectors/zookeeper/members-file.ts';
 import { hasEnvoyAdmin, type ServeCommandSettings } from '../../config/settings.ts';

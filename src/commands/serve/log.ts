@@ -1,5 +1,5 @@
 import { constants, fstatSync, openSync } from 'node:fs';
-import { type Logger, pino } from 'pino';
+import { type Logger, pino, stdTimeFunctions } from 'pino';
 import sonic from 'sonic-boom';
 import { ABSENT_FINDING_CODE, type HealthTransitionHistory } from '../../agent/transitions.ts';
 import type { ServeCommandSettings } from '../../config/settings.ts';
@@ -39,7 +39,7 @@ export function createLog(level: ServeCommandSettings['logLevel']): SidecarLogge
       // JSON leaves C1 controls and bidirectional overrides as they are, and a terminal obeys them.
       hooks: { streamWrite: (line) => escapeControlCharacters(line) },
       formatters: { level: (name) => ({ level: name }) },
-      timestamp: () => `,"time":"${new Date().toISOString()}"`,
+      timestamp: stdTimeFunctions.isoTime,
     },
     lines,
   );

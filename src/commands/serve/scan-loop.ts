@@ -1,0 +1,68 @@
+/** Connects the polling loop to the kernel's socket table and to real timers. */
+import { type Agent, createAgent } from '../../agent/loop.ts';
+import { trackOutboundConnections } from '../../agent/outbound-connections.ts';
+import { isLocalProcfsPath } from '../../config/settings.ts';
+import { alignDelayMs } from '../../model/aligned-timers.ts';
+import { assertSocketTableReadable, detectLinuxOrGvisor } from '../../sockets/proc.ts';
+import { openSocketSource } from '../../sockets/source.ts';
+import type { SocketSource } from '../../sockets/table.ts';
+import { createCpuMeter } from '../../sockets/timing.ts';
+import type { Collectors } from './collectors.ts';
+import type { SidecarContext } from './context.ts';
+import type { HttpListeners } from './listeners.ts';
+
+interface ScanLoopSources {
+  readonly sockets: SocketSource;
+  readonly podContext: Collectors;
+  /** Returns null until the listeners are open. */
+  readonly getListeners: () => HttpListeners | null;
+  readonly describeMissingMembersFile: (() => string | undefined) | undefined;
+}
+
+/** Opens `/proc/net/tcp` and `tcp6`, or netlink, which returns the same rows. */
+export function openSockets({
+  command,
+  clock,
+  log,
+  onError,
+}: SidecarContext): Promise<SocketSource> {
+  const { procRoot } = command;
+  assertSocketTableReadable(procRoot);
+  return openSocketSource(command.socketSource, procRoot, {
+    first: 'proc',
+    clock,
+    onError: (error, reason) => onError(error, 'netlink', reason),
+    onChange: (source, reason) => log.info({ source, reason }, 'socket source'),
+  });
+}
+
+export async function createScanLoop(
+  { command, clock, totals, onFault }: SidecarContext,
+  { sockets, podContext, getListeners, describeMissingMembersFile }: ScanLoopSources,
+): Promise<Agent> {
+  const { evaluation, procRoot } = command;
+  const outbound = trackOutboundConnections();
+  return createAgent(evaluation, command.scan, {
+    procRoot,
+    sockets,
+    clock,
+    podContext,
+    totals,
+    onFault,
+    describeMissingMembersFile,
+    isLiveProc: isLocalProcfsPath(procRoot),
+    kernel: await detectLinuxOrGvisor(procRoot),
+    wallClock: () => new Date(),
+    meter: createCpuMeter,
+    pause: () => new Promise((resolve) => setImmediate(resolve)),
+    ownConnections() {
+      const { accepted = 0, open = 0 } = getListeners()?.connections() ?? {};
+      return {
+        dialed: outbound.dialed,
+        accepted: accepted + outbound.accepted,
+        open: open + outbound.open,
+      };
+    },
+    schedule: (work, afterMs) => void setTimeout(work, alignDelayMs(afterMs, clock())),
+  });
+}
