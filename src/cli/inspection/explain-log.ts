@@ -16,6 +16,7 @@ import {
   type ServerLog,
   type SystemChoice,
 } from '../logs/sources.ts';
+import { findScriptExit } from '../logs/start-errors.ts';
 import {
   explainMatch,
   explainUnrecognizedError,
@@ -118,6 +119,8 @@ function explainServers({
     ...known.filter(({ severity }) => severity !== 'critical'),
     ...unrecognized.filter((cause) => !isCause(cause)),
   ];
+  const exits = causes.length === 0 ? servers.flatMap(explainScriptExit) : [];
+  causes.push(...mergeExplanationsByQuote(exits));
   const [first] = causes;
   if (causes.length === 0 && !hasLogLines && main.system.by === 'assumed') {
     return {
@@ -128,7 +131,7 @@ function explainServers({
   const subject = servers.find(({ name }) => name === first?.members[0]) ?? main;
   const { system } = subject;
   const levelAdvice =
-    subject.hasOnlyErrors && subject.match === null && system.profile !== null
+    exits.length === 0 && subject.hasOnlyErrors && subject.match === null && system.profile !== null
       ? `; ${describeLogLevel(system.profile.name)}`
       : '';
   return {
@@ -194,6 +197,25 @@ function explainUnrecognized(server: ServerLog): LogExplanation[] {
   if (unrecognized === undefined) return [];
   const severity = isFatal ? 'critical' : 'warning';
   return [{ ...explainUnrecognizedError(name, unrecognized, isFatal === true), severity }];
+}
+
+/** A start script prints neither timestamps nor levels, so only its last words show why it has ended. */
+function explainScriptExit({ name, tail = [], hasOnlyErrors, isUp }: ServerLog): LogExplanation[] {
+  const line = hasOnlyErrors && !isUp ? findScriptExit(tail) : undefined;
+  if (line === undefined) return [];
+  return [
+    {
+      member: name,
+      code: 'start-failed',
+      certainty: 'suspected',
+      title: `the start script probably exits with "${line}"`,
+      summary: `The output ends before the server has started, with this message: ${line}`,
+      cause: 'The message is probably the reason why the start script has ended.',
+      remedy:
+        "Find the quoted message in the container's script, and check the file, certificate or setting that the script tests there.",
+      evidence: tail,
+    },
+  ];
 }
 
 /** A symptom, such as an unreachable peer, does not tell whether the quorum is lost, so that is added. */

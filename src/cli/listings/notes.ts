@@ -10,6 +10,7 @@ import { type SocketToolName, SUPPORTED_FORMATS } from './formats.ts';
 import { findClientPortsMovedToNextPort, findPortForwarders } from './host-setups.ts';
 import type { HostSocketList } from './hosts.ts';
 import { groupServerPortsByPurpose } from './port-groups.ts';
+import { parseTcpStateName } from './row.ts';
 import { hasSocketRows } from './section.ts';
 
 const FIRST_UNPRIVILEGED_PORT = 1024;
@@ -50,6 +51,7 @@ export function buildInputCompletenessReport(
     isAssumed &&
       otherProfiles.length === 0 &&
       `The input does not show which command produced it, so quorum-probe assumes that it includes every socket on ports ${formatList(ports)}.`,
+    ...quoteUnreadAttempts(unread),
     run !== null &&
       `For a complete result, run \`${run}\` on the server's host and pass all of its output to scan --input. For a pod, run \`kubectl exec POD -- cat /proc/net/tcp /proc/net/tcp6 | quorum-probe scan --input -\`.`,
   ];
@@ -167,4 +169,21 @@ function describeFilteredPorts(profile: Profile, filtered: readonly number[]): s
 
 function formatList(items: readonly (string | number)[]): string {
   return joinWithAnd(items.map(String));
+}
+
+const MAX_QUOTED_ATTEMPTS = 3;
+
+/** A row that cannot be evaluated still shows its state, and an unanswered connection often explains the fault. */
+export function quoteUnreadAttempts(unread: readonly { readonly text: string }[]): string[] {
+  const rows = unread
+    .filter(({ text }) =>
+      text.split(/[\s()]+/).some((word) => parseTcpStateName(word) === 'syn_sent'),
+    )
+    .slice(0, MAX_QUOTED_ATTEMPTS)
+    .map(({ text }) => `"${text.replace(/\s+/g, ' ')}"`);
+  return rows.length === 0
+    ? []
+    : [
+        `These connection attempts have had no response, so check that their destinations exist and are reachable: ${rows.join(', ')}.`,
+      ];
 }

@@ -21,7 +21,7 @@ import { isOwnedByPortForwarder } from './host-setups.ts';
 import { groupOutputsByHost, type HostSocketList } from './hosts.ts';
 import { detectBinaryFormat } from './lines.ts';
 import { parseSocketToolOutput } from './listing.ts';
-import { buildInputCompletenessReport } from './notes.ts';
+import { buildInputCompletenessReport, quoteUnreadAttempts } from './notes.ts';
 import { groupServerPortsByPurpose } from './port-groups.ts';
 import { computeRowLimit } from './size-limit.ts';
 
@@ -98,7 +98,8 @@ function explainEmptyListing(hosts: readonly HostSocketList[], text: string): st
   const why = names
     ? 'the lines contain names instead of numeric addresses and ports. Run the command with -n. To anonymize an IP address, replace it with another one, such as 10.0.0.1'
     : first.text;
-  return `contains ${unread.length} socket lines, but none of them could be parsed: ${why}; paste the output of netstat -na, ss -tan or cat /proc/net/tcp`;
+  const refusal = `contains ${unread.length} socket lines, but none of them could be parsed: ${why}; paste the output of netstat -na, ss -tan or cat /proc/net/tcp`;
+  return [refusal, ...quoteUnreadAttempts(unread)].join('. ');
 }
 
 function observe(

@@ -13,6 +13,11 @@ import type { NumberedLine } from './tail.ts';
 /** The number of lines in which a script may explain why it has rejected a setting. */
 const MAX_EXPLANATION_LINES = 5;
 const MAX_COMMAND_ERRORS = 8;
+/** The number of plain lines that may follow the error that ended a script, such as a viewer's footer or a prompt. */
+const MAX_TRAILING_LINES = 3;
+/** The words with which a script shows that it has continued after an error. */
+const PROGRESS =
+  /\b(?:start(?:ing|ed)|launching|running|using|enabled|listening|waiting|continuing|skipping|ignoring|done)\b/i;
 
 /** A logged message with the exceptions that follow it. Its texts are not yet masked. */
 export interface LoggedMessage extends NumberedLine {
@@ -21,7 +26,7 @@ export interface LoggedMessage extends NumberedLine {
 }
 
 interface ScriptErrorTracker {
-  /** Returns the last line, if it is an error of the start script or of one of its commands. */
+  /** Returns the error of the start script or of one of its commands, if the log ends with it. */
   getLastError(): LoggedMessage | null;
   setLastError(error: LoggedMessage | null): void;
   trackPlainLine(line: NumberedLine, isServerUp: boolean): void;
@@ -49,6 +54,13 @@ export function createScriptErrorTracker(): ScriptErrorTracker {
       lastError = error;
     },
     trackPlainLine(line, isServerUp) {
+      const isTrailing =
+        lastError?.isFatal === true &&
+        (isSeriousCommandError(lastError.text) || isSetupScriptLine(lastError.text)) &&
+        line.lineNumber - lastError.lineNumber <= MAX_TRAILING_LINES &&
+        !isCommandError(line.text) &&
+        !PROGRESS.test(line.text);
+      if (isTrailing) return;
       // A running server can print such a line too, for example from a library.
       lastError = isCommandError(line.text)
         ? { ...line, isFatal: !isServerUp, rootException: null }

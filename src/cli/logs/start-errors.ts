@@ -82,3 +82,17 @@ export function isAboutSameFile(commandError: string, failure: readonly string[]
       reason.includes(` ${posix.basename(path)} file`),
   );
 }
+
+/** The words with which a script gives up. */
+const GIVING_UP =
+  /\b(?:exiting|aborting|giving up|quitting|failed|unable to|cannot|could not|not found|does not exist|timed out)\b/i;
+
+/** Returns the line with which a script has probably ended, if one of the last two lines gives up and has no level. */
+export function findScriptExit(tail: readonly string[]): string | undefined {
+  const lines = tail.slice(-2);
+  if (findLevel(lines.at(-1) ?? '') !== undefined) return undefined;
+  return lines.find(
+    (line) =>
+      GIVING_UP.test(line) && findLevel(line) === undefined && !COMMONLY_IGNORED_ERROR.test(line),
+  );
+}
