@@ -16,7 +16,9 @@ export const CAUSE_REMEDIES = {
   'voter-lists-differ':
     'Replace the outdated pods with `quorum-probe rollout`, which restarts the leader last.',
   'scaled-below-voters':
-    'Run `kubectl scale statefulset/NAME --replicas=SIZE` before any rollout. Then remove one voter at a time.',
+    'Scale the StatefulSet back to `SIZE` replicas before any rollout. If the ensemble should shrink, then remove one voter at a time.',
+  'scaled-beyond-voters':
+    'Scale the StatefulSet back to `SIZE` replicas, and edit no file of the added pods. If the ensemble should grow, then add one voter at a time.',
   'peer-ports-changed':
     'Restore the previous ports. If they must change, plan a short outage and delete all pods together, because no order of restarts keeps the quorum.',
   'peer-ports-swapped':
@@ -99,6 +101,8 @@ export const CAUSE_REMEDIES = {
   'pod-not-ready': 'Correct the check that `kubectl describe pod POD` shows as failing.',
   'reported-broken':
     'Run `kubectl port-forward pod/POD 4888` and read the findings at `http://localhost:4888`. Run `diagnose` again after ten seconds.',
+  'reported-outage':
+    'Follow the remedy that `quorum-probe explain REASON` prints. To see the next failure and its cause, run `diagnose` with `--watch`.',
   'service-missing':
     "Create a headless service `SERVICE` (`clusterIP: None`, `publishNotReadyAddresses: true`) that selects the pods; a StatefulSet's `serviceName` cannot be changed later.",
   'service-hides-unready':

@@ -1,8 +1,13 @@
 import type { ProblemDefinition } from './problem.ts';
 
-/** The problems that only `diagnose` finds. `cli/inspection/analyze/causes.ts` decides their order. */
+/** The problems that only `diagnose` finds. `cli/inspection/analyze/ranking.ts` decides their order. */
 export const CAUSE_CODES: readonly ProblemDefinition[] = [
-  { code: 'split-brain', severity: 'critical', role: 'cause', traits: ['changes-files'] },
+  {
+    code: 'split-brain',
+    severity: 'critical',
+    role: 'cause',
+    traits: ['changes-files', 'discards-writes'],
+  },
   {
     code: 'voter-lists-differ',
     severity: 'critical',
@@ -11,6 +16,7 @@ export const CAUSE_CODES: readonly ProblemDefinition[] = [
       'Compare the member lists in the configuration files of the running pods. Do not scale the StatefulSet or roll a list out meanwhile.',
   },
   { code: 'scaled-below-voters', severity: 'warning', role: 'cause' },
+  { code: 'scaled-beyond-voters', severity: 'critical', role: 'cause' },
   { code: 'peer-ports-changed', severity: 'warning', role: 'cause', traits: ['rejoin-risk'] },
   { code: 'peer-ports-swapped', severity: 'critical', role: 'cause' },
   { code: 'client-port-changed', severity: 'info', role: 'cause' },
@@ -82,6 +88,7 @@ export const CAUSE_CODES: readonly ProblemDefinition[] = [
   { code: 'policy-outdated', severity: 'critical', role: 'cause' },
   { code: 'pod-not-ready', severity: 'critical', role: 'cause' },
   { code: 'reported-broken', severity: 'critical', role: 'cause' },
+  { code: 'reported-outage', severity: 'critical', role: 'last-step' },
   { code: 'service-missing', severity: 'warning', role: 'cause', traits: ['rejoin-risk'] },
   { code: 'service-hides-unready', severity: 'info', role: 'cause' },
   { code: 'service-without-member', severity: 'warning', role: 'cause', traits: ['rejoin-risk'] },

@@ -60,7 +60,7 @@ export const FINDING_CODES = [
     alerts: ['QuorumCriticalFinding'],
     writes: WRITES_CONTINUE,
     role: 'cause',
-    traits: ['changes-files'],
+    traits: ['changes-files', 'discards-writes'],
   },
   {
     code: 'ztunnel-down',
@@ -165,6 +165,7 @@ export const FINDING_CODES = [
     alerts: { coveredBy: 'QuorumTwoLeaders' },
     writes: WRITES_CONTINUE,
     role: 'cause',
+    traits: ['risks-data'],
   },
   {
     code: 'split-brain-risk',
@@ -173,6 +174,7 @@ export const FINDING_CODES = [
     alerts: ['QuorumSplitBrainRisk'],
     writes: WRITES_CONTINUE,
     role: 'cause',
+    traits: ['risks-data'],
   },
   {
     code: 'primary-lost',
@@ -236,7 +238,7 @@ export const FINDING_CODES = [
     alerts: ['QuorumDataDiverged', 'QuorumCriticalFinding'],
     writes: WRITES_CONTINUE,
     role: 'cause',
-    traits: ['changes-files'],
+    traits: ['changes-files', 'risks-data'],
   },
   {
     code: 'member-syncing',

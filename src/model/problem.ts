@@ -13,6 +13,10 @@ export type ProblemRole =
   | 'symptom';
 
 export type ProblemTrait =
+  /** A server has writes that a repair would discard, so `diagnose` advises nothing but the backup. */
+  | 'discards-writes'
+  /** Data can be lost if the problem is left alone, so `diagnose` ranks it first. */
+  | 'risks-data'
   /** No other member can reach the affected member. */
   | 'loses-member'
   /** Traffic between members stops, even if their connections are still established. */

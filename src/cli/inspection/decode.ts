@@ -23,6 +23,7 @@ import { createLogScanner } from '../logs/scanner.ts';
 import type { ParsedEnsembleData } from './analyze/analyze.ts';
 import { isContainerFailing } from './analyze/containers.ts';
 import type { ParsedMemberData, ParsedSocketSnapshot } from './analyze/evaluate-member.ts';
+import { missesVoters } from './analyze/scaling-causes.ts';
 import type { CollectedEnsembleData, CollectedPod, PodProcSnapshot } from './collect/collection.ts';
 import { resolveProfile } from './collect/detect-profile.ts';
 import { convertLegacyPodStatus, isKnownSidecar } from './collect/pod-details.ts';
@@ -57,7 +58,7 @@ export function parseCollectedData(
   const withPorts = addPorts(replacePorts(configured, swapped), renumbered);
   const hasNoQuorum = collection.pods.some(({ server }) => server?.status.noQuorum !== undefined);
   const profile = hasNoQuorum ? removeQuorumFromProfile(withPorts) : withPorts;
-  const membership = resolveMembership(collection, profile, overrides);
+  const membership = resolveMembership(collection, profile, overrides, missesVoters);
   const { pods, size, ensemble } = membership;
   const settings = {
     ...buildEvaluationSettings(profile, ensemble, overrides),
@@ -142,6 +143,7 @@ function decodeMember(
     ),
     probe: pod.report,
     sidecarFindings: pod.sidecarFindings,
+    sidecarState: pod.sidecarState,
     envoy: pod.envoy,
     ...decodeDataServer(pod, profile),
     hasDetails: pod.details !== null,

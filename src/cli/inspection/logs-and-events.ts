@@ -90,6 +90,8 @@ export async function addLogsAndEvents(
               name,
               details.containers.find(({ role }) => role === 'server'),
               profile,
+              // An error after which the member became healthy does not explain its failure.
+              collected.sidecarState?.lastHealthyFrom,
             )
           : null,
       ),

@@ -1,5 +1,6 @@
 import { isChange } from '../../cli/inspection/analyze/change-ranking.ts';
 import { isCauseUnknown } from '../../cli/inspection/analyze/observations.ts';
+import { selectPlan } from '../../cli/inspection/analyze/plan.ts';
 import type {
   DiagnosedMember,
   DiagnosedProblem,
@@ -67,9 +68,17 @@ export function formatDiagnosis(diagnosis: EnsembleDiagnosis, form: TerminalForm
   // A change shares the first screen with the cause before it.
   const leadingCount = Math.max(1, main.findLastIndex(isChange) + 1);
   const maxRows = leadingCount > 1 ? MAX_SHARED_EVIDENCE_ROWS : MAX_EVIDENCE_ROWS;
-  const details = main.map((cause) =>
-    formatCause(cause, isChange(cause) ? MAX_EVIDENCE_ROWS : maxRows, form),
-  );
+  // The warnings about a healthy ensemble, and the errors in a log file, are independent of each other.
+  const plan =
+    diagnosis.health === 'healthy' || members.length === 0 ? undefined : selectPlan(causes);
+  const applyPlan = (cause: DiagnosedProblem, index: number): DiagnosedProblem => {
+    if (plan === undefined) return cause;
+    const remedy = `Resolve ${plan.code} first, and run diagnose again.`;
+    return index === 0 ? plan : { ...cause, remedy, commands: [] };
+  };
+  const details = main
+    .map(applyPlan)
+    .map((cause) => formatCause(cause, isChange(cause) ? MAX_EVIDENCE_ROWS : maxRows, form));
   const blocks = [
     // The first line is never wrapped, because scripts read it on its own.
     [formatHealthSummaryLine(diagnosis, form).trimEnd()],
@@ -89,7 +98,9 @@ export function formatDiagnosis(diagnosis: EnsembleDiagnosis, form: TerminalForm
     ...list(
       'For information:',
       notes.map(({ code, summary, remedy }) =>
-        hasTrait(code, 'needs-no-action') ? `${code}: ${summary}` : `${code}: ${summary} ${remedy}`,
+        plan !== undefined || hasTrait(code, 'needs-no-action')
+          ? `${code}: ${summary}`
+          : `${code}: ${summary} ${remedy}`,
       ),
     ),
     ...list('Data that could not be collected:', mergeMissingDataMessages(gaps, members)),
@@ -197,13 +208,19 @@ function formatMemberTable(
     member.container ?? (member.seenBy === 'probe' ? '(quorum-probe report)' : '-'),
     ...(withoutData.includes(member.name)
       ? ['broken', 'data server down']
-      : [member.report?.verdict ?? member.probe?.verdict ?? '?', formatServerStatus(member)]),
+      : [member.report?.verdict ?? member.probe?.verdict ?? '?', formatServer(member)]),
   ]);
   return formatTable(
     head,
     rows.map((row) => row.map(sanitize)),
     form,
   );
+}
+
+function formatServer(member: DiagnosedMember): string {
+  const status = formatServerStatus(member);
+  if (member.dataRole === undefined) return status;
+  return status === '-' || status === 'serving' ? member.dataRole : `${status}, ${member.dataRole}`;
 }
 
 function formatServerStatus({ report }: DiagnosedMember): string {

@@ -167,7 +167,12 @@ function formatEnsemble(
   const view = buildEnsembleView({ own, answers, profile, observers });
   const document = buildEnsembleStatusDocument(own, view);
   if (output === 'json') return `${JSON.stringify(document, null, 2)}\n`;
-  const table = formatEnsembleTable(document, form, chooseHeadlineLeaders(view, profile.quorum));
+  const table = formatEnsembleTable(
+    document,
+    form,
+    chooseHeadlineLeaders(view, profile.quorum),
+    view.reports,
+  );
   return document.verdict === 'degraded' && !allowDegraded
     ? `${table}\nThe exit code is 1 because the ensemble is degraded. Use --allow-degraded to exit with 0 as long as there is a quorum.\n`
     : table;

@@ -24,12 +24,13 @@ import { wrapTextToWidth } from '../../util/text-layout.ts';
 /**
  * Formats the output of `scan --ensemble`: the overall health, a table of the members, and one
  * member-by-member table of connections for each kind of peer port. `leaders` is null if the
- * headline should say nothing about a leader.
+ * headline should say nothing about a leader. `reports` provides the roles of the data servers.
  */
 export function formatEnsembleTable(
   document: EnsembleStatusDocument,
   form: TerminalFormat,
   leaders: readonly string[] | null = document.leaders,
+  reports: EnsembleView['reports'] = new Map(),
 ): string {
   const formatName = createNameFormatter(document);
   const blocks = [
@@ -37,7 +38,9 @@ export function formatEnsembleTable(
     alignColumns(
       [
         [['MEMBER'], ['ROLE'], ['QUORUM'], ['READY'], ['PROBE']],
-        ...document.members.map((member) => buildMemberRow(member, formatName)),
+        ...document.members.map((member) =>
+          buildMemberRow(member, formatName, reports.get(member.name)?.dataServer?.role),
+        ),
       ],
       form,
     ).join('\n'),
@@ -121,6 +124,7 @@ function formatLegend({ roles }: EnsembleTopology, { width }: TerminalFormat): s
 function buildMemberRow(
   { name, self, voter, probe, rttMs, report }: EnsembleMember,
   formatName: NameShortener,
+  dataRole = 'unknown',
 ): readonly Cell[] {
   const probeCell: Cell =
     probe === 'answered' && rttMs !== null
@@ -132,7 +136,8 @@ function buildMemberRow(
     report.inQuorum === null ? ['?', 'dim'] : report.inQuorum ? ['in', 'green'] : ['out', 'red'];
   const ready: Cell =
     report.ready === null ? ['?', 'dim'] : report.ready ? ['yes', 'green'] : ['no', 'red'];
-  return [title, [formatRole(report.role)], quorum, ready, probeCell];
+  const role = `${formatRole(report.role)}${dataRole === 'unknown' ? '' : `, ${dataRole}`}`;
+  return [title, [role], quorum, ready, probeCell];
 }
 
 const STATUS_CELLS: Readonly<Record<LinkStatus, Cell>> = {

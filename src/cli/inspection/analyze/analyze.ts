@@ -29,6 +29,7 @@ import { findSplitBrain } from './membership-causes.ts';
 import { adaptMeshAdvice, describeMeshResources } from './mesh-advice.ts';
 import { listObservations } from './observations.ts';
 import { analyzeNetworkPaths } from './paths.ts';
+import { deferRepairsUntilBackup } from './plan.ts';
 import { addStrategyPatch, findPodFailureCauses } from './pod-causes.ts';
 import { adaptPolicyAdvice } from './policy-advice.ts';
 import { blamePolicyForRejection } from './policy-causes.ts';
@@ -110,6 +111,7 @@ export function analyzeEnsemble(evidence: ParsedEnsembleData): EnsembleAnalysis 
     members,
     paths,
     namespace,
+    owner: evidence.changes?.set?.owner,
     isParallel,
     strategyPatch: evidence.strategyPatch,
     meshResources,
@@ -132,7 +134,8 @@ export function analyzeEnsemble(evidence: ParsedEnsembleData): EnsembleAnalysis 
     .map((cause) => blamePolicyForRejection(cause, members, evidence))
     .map((cause) => blameSidecarForPendingPod(cause, members, evidence))
     .map((cause) => adaptMeshAdvice(cause, meshResources, context));
-  const causes = health === 'healthy' ? ranked : addChanges(ranked, context, evidence);
+  const causes =
+    health === 'healthy' ? ranked : deferRepairsUntilBackup(addChanges(ranked, context, evidence));
   const kinds = members.flatMap(({ report }) => report?.mesh.kind ?? []);
   if (meshResources?.isAmbient) kinds.push('istio-ambient');
   const summaryParts = summarizeDiagnosis({
@@ -288,6 +291,9 @@ function toDiagnosedMember(
     report,
     probe,
   } = member;
+  const dataRole = [member.server?.replication?.role, probe?.dataServer?.role].find(
+    (role) => role !== undefined && role !== 'unknown',
+  );
   return {
     name,
     addresses,
@@ -301,6 +307,7 @@ function toDiagnosedMember(
     report,
     observations,
     voters: member.list?.voters ?? null,
+    ...(dataRole && { dataRole }),
     seenBy: report !== null ? 'tables' : probe !== null ? 'probe' : 'nothing',
     probe: probe && { verdict: probe.verdict, role: probe.role, inQuorum: probe.inQuorum },
   };

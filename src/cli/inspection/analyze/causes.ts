@@ -1,4 +1,4 @@
-/** The kinds of causes that `diagnose` reports, and how they relate to each other. */
+/** Runs every finder of causes, and passes the results to the ranking. */
 
 import { hasRole } from '../../../model/findings.ts';
 import { findDeniedPeerPorts, findFailedZtunnels } from './ambient-causes.ts';
@@ -31,18 +31,26 @@ import { listMemberFindings, listOtherSidecarFindings } from './member-findings.
 import {
   findDifferingVoterLists,
   findMembersWithWrongList,
-  findScaledDownVoters,
   findSplitBrain,
 } from './membership-causes.ts';
-import { classifyMeshCauses, type MeshCauses } from './mesh-causes.ts';
+import { classifyMeshCauses } from './mesh-causes.ts';
 import { findNetworkFailureCauses } from './network-causes.ts';
 import { findBlockingPolicies, listPolicyDoubts } from './network-policy-causes.ts';
 import { promoteNotes } from './note-effects.ts';
 import { findPlacementRisks } from './placement-causes.ts';
 import { findOutdatedPolicy } from './policy-causes.ts';
 import { findMembersWithSwappedPorts } from './port-causes.ts';
-import { type CauseRule, collectMembers, isWarningOrCritical, rankCauses } from './ranking.ts';
+import {
+  type Candidate,
+  collectMembers,
+  isWarningOrCritical,
+  type Layer,
+  mayDiscardWrites,
+  rankCauses,
+} from './ranking.ts';
 import { findDownDataServers, findOpenSlots, findUnsyncedReplicas } from './replication-causes.ts';
+import { findUnseenOutages, isIndependentOutage } from './reported-outages.ts';
+import { findScaledDownVoters, findUnlistedPods } from './scaling-causes.ts';
 import type { DiagnosedProblem } from './schema.ts';
 import { findUnreachableSidecars } from './sidecar-causes.ts';
 import { findSeveralWriters, findUnassignedServers } from './status-causes.ts';
@@ -50,317 +58,39 @@ import { findUnreadyPods } from './unready-causes.ts';
 import { putFailingMemberFirst, verifyCause } from './verify-causes.ts';
 import { advisesChangingData, findSharedVolumes } from './volume-causes.ts';
 
-/** The results that several rules select from. */
-interface CauseSources extends CauseContext {
-  readonly down: readonly DiagnosedProblem[];
-  readonly hung: readonly DiagnosedProblem[];
-  /** The findings of the running members. */
-  readonly findings: readonly DiagnosedProblem[];
-  /** The sidecars' findings that are not part of `findings`. */
-  readonly sidecarFailures: readonly DiagnosedProblem[];
-  readonly sidecarNotes: readonly DiagnosedProblem[];
-  readonly mesh: MeshCauses;
-}
-
-type CauseKind =
-  | 'split-brain'
-  | 'several-writers'
-  | 'unassigned-server'
-  | 'failing-majority'
-  | 'data-server-down'
-  | 'diverged-data'
-  | 'failed-ztunnel'
-  | 'denied-peer-port'
-  | 'proven-mesh-fault'
-  | 'outdated-policy'
-  | 'policy-note'
-  | 'pod-failure'
-  | 'shared-volume'
-  | 'released-pod'
-  | 'scaled-down'
-  | 'wrong-voter-list'
-  | 'swapped-ports'
-  | 'naming-mistake'
-  | 'resolver-fault'
-  | 'hidden-from-dns'
-  | 'possibly-hidden-from-dns'
-  | 'dns-error'
-  | 'logged-symptom'
-  | 'start-deadlock'
-  | 'down'
-  | 'hung'
-  | 'network-fault'
-  | 'differing-voter-lists'
-  | 'suspected-mesh-fault'
-  | 'finding'
-  | 'mesh-symptom'
-  | 'replication'
-  | 'open-slot'
-  | 'realized-risk'
-  | 'unready-pod'
-  | 'client-service'
-  | 'suspected-object'
-  | 'symptom-finding'
-  | 'sidecar-finding'
-  | 'sidecar-symptom'
-  | 'sidecar-note'
-  | 'sidecar-report'
-  | 'object-warning'
-  | 'unreachable-sidecars'
-  | 'note';
-
-/** What the sockets and the status show about a member that fails for some reason. */
-const EFFECTS: readonly CauseKind[] = [
-  'down',
-  'hung',
-  'network-fault',
-  'differing-voter-lists',
-  'suspected-mesh-fault',
-  'finding',
-  'sidecar-finding',
-];
-
-const CAUSE_RULES: readonly CauseRule<CauseKind, CauseSources>[] = [
-  { kind: 'split-brain', role: 'root', find: findSplitBrain },
-  {
-    kind: 'several-writers',
-    role: 'root',
-    find: findSeveralWriters,
-    ruledOutBy: ['split-brain'],
-    // Any repair that reconnects the members also discards the writes of one side.
-    contradicts: ({ severity }) => severity !== 'info',
-  },
-  { kind: 'diverged-data', role: 'root', find: findDivergedData },
-  {
-    kind: 'failed-ztunnel',
-    role: 'root',
-    find: findFailedZtunnels,
-    explainsOnItsMembers: [
-      'network-fault',
-      'suspected-mesh-fault',
-      'finding',
-      'sidecar-finding',
-      'unready-pod',
-    ],
-  },
-  {
-    kind: 'denied-peer-port',
-    role: 'root',
-    find: (sources) => [...findDeniedPeerPorts(sources), ...findBlockingPolicies(sources)],
-  },
-  // A stopped member may have started the outage, but its return cannot end it in a broken mesh.
-  {
-    kind: 'proven-mesh-fault',
-    role: 'root',
-    find: ({ mesh }) => mesh.proven,
-    explainsOnItsMembers: ['sidecar-finding'],
-  },
-  // The server works here, so whatever it has logged does not explain why its pod is unready.
-  {
-    kind: 'outdated-policy',
-    role: 'root',
-    find: (sources) =>
-      findOutdatedPolicy(sources).filter(({ severity }) => severity === 'critical'),
-    explainsOnItsMembers: [...EFFECTS, 'pod-failure', 'unready-pod'],
-    explains: ['client-service'],
-  },
-  {
-    kind: 'pod-failure',
-    role: 'root',
-    find: ({ podCauses }) => podCauses.filter((cause) => !cause.follows && !isDnsError(cause)),
-    explainsOnItsMembers: [...EFFECTS, 'data-server-down'],
-  },
-  {
-    kind: 'unassigned-server',
-    role: 'root',
-    find: findUnassignedServers,
-    explainsOnItsMembers: EFFECTS,
-  },
-  {
-    kind: 'shared-volume',
-    role: 'root',
-    find: findSharedVolumes,
-    explainsOnItsMembers: EFFECTS,
-    // The shared volume is only suspected, and clients must stop during a split brain in any case.
-    contradicts: (other, { profile }) =>
-      other.code !== 'split-brain' && advisesChangingData(other, profile),
-  },
-  {
-    kind: 'released-pod',
-    role: 'root',
-    find: findReleasedPods,
-    contradicts: (other) => other.code === 'service-without-member' || isDnsError(other),
-  },
-  {
-    kind: 'scaled-down',
-    role: 'root',
-    find: findScaledDownVoters,
-    explainsOnItsMembers: EFFECTS,
-    contradicts: ({ code }) => code === 'names-of-no-pod',
-  },
-  {
-    kind: 'wrong-voter-list',
-    role: 'root',
-    find: findMembersWithWrongList,
-    explainsOnItsMembers: EFFECTS,
-    ruledOutBy: ['split-brain'],
-  },
-  {
-    kind: 'swapped-ports',
-    role: 'root',
-    find: findMembersWithSwappedPorts,
-    explainsOnItsMembers: EFFECTS,
-  },
-  { kind: 'naming-mistake', role: 'root', find: findNamingMistakes, explains: ['dns-error'] },
-  {
-    kind: 'resolver-fault',
-    role: 'root',
-    find: findResolverFaults,
-    explainsOnItsMembers: EFFECTS,
-    // A restarted server would resolve nothing either.
-    contradicts: (other) => other.code === 'stale-peer-address' || isDnsError(other),
-  },
-  { kind: 'hidden-from-dns', role: 'root', find: findHiddenMembers },
-  {
-    kind: 'possibly-hidden-from-dns',
-    role: 'root',
-    find: suspectHiddenMembers,
-    ruledOutBy: [
-      'failed-ztunnel',
-      'denied-peer-port',
-      'proven-mesh-fault',
-      'pod-failure',
-      'unassigned-server',
-      'naming-mistake',
-      'resolver-fault',
-      'hidden-from-dns',
-      'dns-error',
-      'hung',
-      'network-fault',
-      'suspected-mesh-fault',
-      'finding',
-    ],
-  },
-  {
-    kind: 'dns-error',
-    role: 'root',
-    find: ({ podCauses }) => podCauses.filter((cause) => !cause.follows && isDnsError(cause)),
-    explainsOnItsMembers: EFFECTS,
-  },
-  {
-    kind: 'logged-symptom',
-    role: 'symptom',
-    find: ({ podCauses }) => podCauses.filter(({ follows }) => follows),
-    explains: ['symptom-finding'],
-  },
-  {
-    kind: 'start-deadlock',
-    role: 'root',
-    find: findOrderedStartDeadlock,
-    explainsOnItsMembers: ['down'],
-    // Each of these faults would keep the pod unready even if its readiness check needed no quorum.
-    ruledOutBy: ['pod-failure', 'naming-mistake', 'resolver-fault', 'dns-error', 'hung', 'finding'],
-  },
-  {
-    kind: 'failing-majority',
-    role: 'root',
-    find: findFailingMajority,
-    // Each of these causes says why the running members form no quorum.
-    ruledOutBy: [
-      'failed-ztunnel',
-      'denied-peer-port',
-      'proven-mesh-fault',
-      'suspected-mesh-fault',
-      'scaled-down',
-      'swapped-ports',
-      'naming-mistake',
-      'resolver-fault',
-      'hidden-from-dns',
-      'possibly-hidden-from-dns',
-      'dns-error',
-      'hung',
-      'network-fault',
-      'differing-voter-lists',
-      'finding',
-    ],
-  },
-  { kind: 'down', role: 'root', find: ({ down }) => down },
-  { kind: 'data-server-down', role: 'root', find: findDownDataServers },
-  { kind: 'hung', role: 'root', find: ({ hung }) => hung },
-  {
-    kind: 'network-fault',
-    role: 'root',
-    find: (sources) =>
-      findNetworkFailureCauses(sources, collectMembers([...sources.down, ...sources.hung])),
-  },
-  {
-    kind: 'differing-voter-lists',
-    role: 'root',
-    find: findDifferingVoterLists,
-    ruledOutBy: ['split-brain', 'wrong-voter-list'],
-  },
-  { kind: 'suspected-mesh-fault', role: 'root', find: ({ mesh }) => mesh.suspected },
-  { kind: 'finding', role: 'root', find: ({ mesh }) => mesh.unrelated },
-  { kind: 'mesh-symptom', role: 'symptom', find: ({ mesh }) => mesh.consequences },
-  { kind: 'unready-pod', role: 'root', find: findUnreadyPods },
-  // With two primaries, the one without a replica does not have the only copy of the data.
-  {
-    kind: 'replication',
-    role: 'root',
-    find: findUnsyncedReplicas,
-    ruledOutBy: ['several-writers'],
-  },
-  { kind: 'open-slot', role: 'root', find: findOpenSlots },
-  { kind: 'client-service', role: 'root', find: findClientServiceFaults },
-  { kind: 'suspected-object', role: 'root', find: findSuspectedObjects },
-  {
-    kind: 'realized-risk',
-    role: 'root',
-    find: (sources) => promoteNotes(listNotes(sources), sources),
-  },
-  { kind: 'symptom-finding', role: 'symptom', find: ({ findings }) => findings.filter(isSymptom) },
-  {
-    kind: 'sidecar-finding',
-    role: 'root',
-    isFallback: true,
-    find: ({ sidecarFailures }) => sidecarFailures.filter((cause) => !isSymptom(cause)),
-  },
-  {
-    kind: 'sidecar-symptom',
-    role: 'symptom',
-    isFallback: true,
-    find: ({ sidecarFailures }) => sidecarFailures.filter(isSymptom),
-  },
-  { kind: 'policy-note', role: 'aside', find: findOutdatedPolicy },
-  {
-    kind: 'sidecar-report',
-    role: 'aside',
-    find: ({ members }, named) => findFailuresReportedBySidecars(members, named),
-  },
-  {
-    kind: 'object-warning',
-    role: 'aside',
-    find: ({ resources }) => resources.filter(isWarningOrCritical),
-  },
-  { kind: 'unreachable-sidecars', role: 'aside', find: findUnreachableSidecars },
-  { kind: 'note', role: 'aside', find: listNotes },
-  {
-    kind: 'sidecar-note',
-    role: 'aside',
-    isFallback: true,
-    find: ({ sidecarNotes }) => sidecarNotes,
-  },
-];
-
 /**
  * Finds all problems of an ensemble, and sorts them so that root causes come before their symptoms.
  * `podCauses` are the problems already found in container states, events and logs.
  */
 export function findRankedFailureCauses(
-  context: AnalysisContext,
+  analysis: AnalysisContext,
   podCauses: readonly DiagnosedProblem[],
 ): DiagnosedProblem[] {
+  const resources = analysis.surroundings.map((finding) =>
+    createDiagnosedProblem({ ...finding, certainty: 'suspected', members: [] }),
+  );
+  const context = {
+    ...analysis,
+    podCauses,
+    resources: [...resources, ...listPolicyDoubts(analysis)],
+  };
+  const candidates = addSidecarFindings(listCandidates(context), context).flatMap((candidate) => {
+    const cause = verifyCause(candidate.cause, context);
+    return cause === null ? [] : { ...candidate, cause };
+  });
+  // The page has named this outage, so it leads among the observed causes.
+  const paged = candidates.filter(({ cause }) => isIndependentOutage(cause, context));
+  return putFailingMemberFirst(
+    rankCauses([...new Set([...paged, ...candidates])], context),
+    context.members,
+  );
+}
+
+/** Runs the finders, from the most specific to the most general. */
+function listCandidates(context: CauseContext): Candidate[] {
+  const { podCauses, resources, profile, hasQuorum } = context;
   const down = findDownMembers(context);
+  const hung = findHungMembers(context);
   const stopped = collectMembers(down);
   const findings = groupMemberProblemsByCode(
     context,
@@ -368,44 +98,120 @@ export function findRankedFailureCauses(
       ({ name, finding }) => !stopped.has(name) && finding.code !== 'ztunnel-down',
     ),
   );
-  const reported = listOtherSidecarFindings(context);
-  const notes = reported.filter(({ finding }) => finding.severity === 'info');
-  const failures = findings.filter((cause) => isWarningOrCritical(cause) && !isSymptom(cause));
-  const sources: CauseSources = {
-    ...context,
-    podCauses,
-    down,
-    hung: findHungMembers(context),
-    findings,
-    sidecarFailures: groupMemberProblemsByCode(
-      context,
-      reported.filter((one) => !notes.includes(one)),
-    ),
-    sidecarNotes: groupMemberProblemsByCode(context, notes),
-    mesh: classifyMeshCauses(context, failures),
-    resources: [
-      ...context.surroundings.map((finding) =>
-        createDiagnosedProblem({ ...finding, certainty: 'suspected', members: [] }),
-      ),
-      ...listPolicyDoubts(context),
-    ],
-  };
-  return putFailingMemberFirst(rankCauses(CAUSE_RULES, sources, verifyCause), context.members);
-}
-
-/** Any misconfigured Kubernetes object is a possible root cause if there is no quorum. */
-function findSuspectedObjects(sources: CauseSources): DiagnosedProblem[] {
-  if (sources.hasQuorum) return [];
-  const naming = findNamingMistakes(sources);
-  return sources.resources.filter(
-    (cause) => isWarningOrCritical(cause) && !naming.some(({ code }) => code === cause.code),
+  const mesh = classifyMeshCauses(
+    context,
+    findings.filter((cause) => isWarningOrCritical(cause) && !isSymptom(cause)),
   );
-}
-
-function listNotes(sources: CauseSources): DiagnosedProblem[] {
-  return [...sources.findings, ...sources.resources, ...findPlacementRisks(sources)].filter(
+  const notes = [...findings, ...resources, ...findPlacementRisks(context)].filter(
     (cause) => !isWarningOrCritical(cause),
   );
+  const splitBrain = [...findSplitBrain(context), ...findSeveralWriters(context)].slice(0, 1);
+  const wrongLists = splitBrain.length > 0 ? [] : findMembersWithWrongList(context);
+  const naming = findNamingMistakes(context);
+  const objects = resources.filter(
+    (cause) => isWarningOrCritical(cause) && !naming.some(({ code }) => code === cause.code),
+  );
+  const policy = findOutdatedPolicy(context);
+  const changesData = (other: DiagnosedProblem) => advisesChangingData(other, profile);
+  const isNameError = (code: string) => (other: DiagnosedProblem) =>
+    other.code === code || isDnsError(other);
+  return [
+    ...place('origin', [...splitBrain, ...findDivergedData(context)]),
+    // A stopped member may have started the outage, but its return cannot end it in a broken mesh.
+    ...place('origin', [
+      ...findFailedZtunnels(context),
+      ...findDeniedPeerPorts(context),
+      ...findBlockingPolicies(context),
+      ...mesh.proven,
+    ]),
+    ...place(
+      'origin',
+      policy.filter(({ severity }) => severity === 'critical'),
+      ({ code }) => code === 'client-service-without-endpoints',
+    ),
+    ...place('origin', findUnlistedPods(context), changesData),
+    ...place(
+      'origin',
+      podCauses.filter((cause) => !cause.follows && !isDnsError(cause)),
+    ),
+    ...place('origin', findUnassignedServers(context)),
+    ...place('origin', findSharedVolumes(context), changesData),
+    ...place('origin', findReleasedPods(context), isNameError('service-without-member')),
+    ...place('origin', findScaledDownVoters(context), isNameError('names-of-no-pod')),
+    ...place('origin', [...wrongLists, ...findMembersWithSwappedPorts(context)]),
+    ...place('origin', naming, isDnsError),
+    ...place('origin', findResolverFaults(context), isNameError('stale-peer-address')),
+    ...place('origin', findHiddenMembers(context)),
+    ...place(
+      'origin',
+      podCauses.filter((cause) => !cause.follows && isDnsError(cause)),
+    ),
+    ...place(
+      'symptom',
+      podCauses.filter(({ follows }) => follows),
+    ),
+    ...place('guess', [
+      ...suspectHiddenMembers(context),
+      ...findOrderedStartDeadlock(context),
+      ...findFailingMajority(context),
+    ]),
+    ...place('origin', findDownDataServers(context)),
+    ...place('effect', [...down, ...hung]),
+    ...place('effect', findNetworkFailureCauses(context, collectMembers([...down, ...hung]))),
+    ...place(
+      'effect',
+      splitBrain.length + wrongLists.length > 0 ? [] : findDifferingVoterLists(context),
+    ),
+    ...place('effect', [...mesh.suspected, ...mesh.unrelated]),
+    ...place('symptom', mesh.consequences),
+    ...place('effect', findUnreadyPods(context)),
+    // With two primaries, the one without a replica does not have the only copy of the data.
+    ...place('separate', splitBrain.length > 0 ? [] : findUnsyncedReplicas(context)),
+    ...place('separate', [...findOpenSlots(context), ...findClientServiceFaults(context)]),
+    ...place('effect', findUnseenOutages(context)),
+    ...place('symptom', findings.filter(isSymptom)),
+    ...place('aside', policy),
+    // Any misconfigured Kubernetes object is a possible root cause if there is no quorum.
+    ...place(hasQuorum ? 'aside' : 'separate', objects),
+    ...place('separate', promoteNotes(notes, context)),
+    ...place('aside', [...findUnreachableSidecars(context), ...notes]),
+  ];
+}
+
+/** Adds what only the sidecars report. Their findings rank by the same rule as those of `diagnose`. */
+function addSidecarFindings(own: readonly Candidate[], context: CauseContext): Candidate[] {
+  const reported = listOtherSidecarFindings(context);
+  const group = (areNotes: boolean) =>
+    groupMemberProblemsByCode(
+      context,
+      reported.filter(({ finding }) => (finding.severity === 'info') === areNotes),
+    ).filter(
+      ({ code }) =>
+        !own.some(({ cause }) => cause.code === code && (areNotes || isWarningOrCritical(cause))),
+    );
+  // The split brain that `diagnose` reports already includes the sidecars' writers.
+  const isRepeated = (cause: DiagnosedProblem) =>
+    mayDiscardWrites(cause) && own.some((one) => mayDiscardWrites(one.cause));
+  const failures = group(false).filter((cause) => !isRepeated(cause));
+  const relevant = [
+    ...own.filter(({ layer }) => layer !== 'aside'),
+    ...failures.flatMap((cause) => place(isSymptom(cause) ? 'symptom' : 'effect', [cause])),
+  ];
+  const named = collectMembers(relevant.map(({ cause }) => cause));
+  return [
+    ...relevant,
+    ...place('aside', findFailuresReportedBySidecars(context.members, named)),
+    ...own.filter(({ layer }) => layer === 'aside'),
+    ...place('aside', group(true)),
+  ];
+}
+
+function place(
+  layer: Layer,
+  causes: readonly DiagnosedProblem[],
+  isMisreadAs?: Candidate['isMisreadAs'],
+): Candidate[] {
+  return causes.map((cause) => ({ layer, cause, isMisreadAs }));
 }
 
 function isSymptom({ code }: DiagnosedProblem): boolean {

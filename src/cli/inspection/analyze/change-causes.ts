@@ -7,17 +7,24 @@ import type { DiagnosedProblem } from './schema.ts';
 
 /** How a change relates in time to the failure of its members. */
 type Timing =
-  /** The members have failed since they received the change. */
+  /** The members with the change fail, and others work without it. */
+  | 'separates'
+  /** The members have failed since they received the change, but no member works without it. */
   | 'coincides'
   /** The members have just received the change, and may still join. */
   | 'too-early'
-  /** The members worked for a long time as they are now. */
+  /** The members have worked as they are now. */
   | 'distant';
 
 export interface Change {
   readonly problem: DiagnosedProblem;
   readonly timing: Timing;
 }
+
+/** Charts put the checksum of their Secret into an annotation, so that a new password replaces the pods. */
+const SECRET_FIELD = /^[^ ]*(?:(?<!imagePull)secret|password)/i;
+const SECRET_CAUTION =
+  'If a password has changed, the new pods cannot log in to the old ones. In that case, first restore the previous password in its Secret, because a rollback does not restore it. ';
 
 export function findChanges(context: ChangeContext): Change[] {
   const revisions = new Set(context.members.flatMap(({ revision }) => revision ?? []));
@@ -51,12 +58,13 @@ function findRevisionChange(context: ChangeContext, revision: string): Change[] 
     reference === undefined
       ? `The previous revision is ${target}.`
       : `${formatSubject(unchanged, unchanged.every(isWorking) ? 'work' : 'remain')} on ${target}.`;
-  const advice = adviseRollback(context, failing, target);
+  const advice = adviseRollback(context, failing, target, timing === 'coincides');
   const hasNewImage = fields?.some((line) => /^containers\[[^\]]*\]\.image:/.test(line));
   const caution =
     hasNewImage && reference === undefined
       ? 'If the new image has run, first check that the system supports a downgrade. '
       : '';
+  const hasNewSecret = fields?.some((line) => SECRET_FIELD.test(line)) && reference !== undefined;
   const subject = formatSubject(failing, timing === 'too-early' ? 'start' : 'fail');
   const problem = createDiagnosedProblem({
     code: 'revision-changed',
@@ -64,12 +72,13 @@ function findRevisionChange(context: ChangeContext, revision: string): Change[] 
     members: listNames(failing),
     headline: `${subject} on a new revision${summarizeFields(fields ?? [])}`,
     summary: `${subject} on the new revision ${revision}. ${comparison}`,
-    cause: others.some(mayWork)
-      ? 'The pod template changed, and no working pod has the change.'
-      : 'The change is suspected only because the failure began soon after it.',
+    cause:
+      timing !== 'coincides'
+        ? 'The pod template changed, and no working pod has the change.'
+        : 'The change is suspected only because the failure began soon after it.',
     evidence: fields ?? ['The fields are unknown, because the revisions were not read.'],
     ...advice,
-    remedy: caution + advice.remedy,
+    remedy: caution + (hasNewSecret ? SECRET_CAUTION : '') + advice.remedy,
   });
   return [{ problem, timing }];
 }
@@ -133,8 +142,9 @@ function findConfigMapChanges(context: ChangeContext): Change[] {
       changed.filter((one) => isWorking(one) || !wasUnreadyBefore(one, map.ageMs)),
       others,
       map.ageMs,
-      ({ unreadyMs, serverAgeMs }) =>
-        unreadyMs !== null && (serverAgeMs ?? 0) - unreadyMs > RELATED_WITHIN_MS,
+      ({ unreadyMs, serverAgeMs, hasServerWorked }) =>
+        hasServerWorked ||
+        (unreadyMs !== null && (serverAgeMs ?? 0) - unreadyMs > RELATED_WITHIN_MS),
     );
     if (failing.length === 0) return [];
     const headline = `ConfigMap ${map.name} changed before ${joinWithAnd(listNames(failing))} started`;
@@ -144,9 +154,9 @@ function findConfigMapChanges(context: ChangeContext): Change[] {
       members: listNames(failing),
       headline,
       summary: `${headline}${others.length === 0 ? '' : `, and after ${joinWithAnd(listNames(others))} started`}.`,
-      cause: `The new content of the ConfigMap ${timing === 'coincides' ? 'is the likely' : 'may be the'} cause, because no working server has started with it.`,
+      cause: `The new content of the ConfigMap ${timing === 'separates' ? 'is the likely' : 'may be the'} cause, because no working server has started with it.`,
       evidence: [`configmap/${map.name}: last written ${formatAge(map.ageMs)} ago`],
-      ...adviseConfigMapRestore(context, failing, map),
+      ...adviseConfigMapRestore(context, failing, map, timing === 'coincides'),
     });
     return { problem, timing };
   });
@@ -166,7 +176,7 @@ function findDifferingPod(context: ChangeContext): Change[] {
     evidence: member.uniqueFields,
     ...advisePodRestore(context, [member]),
   });
-  return [{ problem, timing: isFailingOrBlamed(member) ? 'coincides' : 'too-early' }];
+  return [{ problem, timing: isFailingOrBlamed(member) ? 'separates' : 'too-early' }];
 }
 
 /**
@@ -186,16 +196,20 @@ function selectAffected(
   const recent = failing.filter((one) => !hasWorkedWithChange(one));
   if (others.some(mayWork)) {
     if (others.some(isFailing)) return none;
-    if (recent.length > 0) return { failing: recent, timing: 'coincides' };
+    if (recent.length > 0) return { failing: recent, timing: 'separates' };
     if (failing.length > 0) return { failing, timing: 'distant' };
     return { failing: changed.filter(({ state }) => state === 'joining'), timing: 'too-early' };
   }
   if (failsWithoutChange(changed, others, changeAgeMs)) return none;
+  const started = changed.filter(({ isDown, hasCrashed }) => !isDown || hasCrashed);
+  if (started.length > 0 && started.every(({ hasServerWorked }) => hasServerWorked)) return none;
   const soonAfter = recent.filter(({ unreadyMs, ageMs }) => {
     const sinceMs = changeAgeMs ?? ageMs;
     return sinceMs !== null && sinceMs - (unreadyMs ?? 0) <= RELATED_WITHIN_MS;
   });
-  return { failing: soonAfter, timing: 'coincides' };
+  // A server that still runs without the change, beside servers that crash with it, is a comparison too.
+  const isSeparated = others.length > 0 && soonAfter.every(({ hasCrashed }) => hasCrashed);
+  return { failing: soonAfter, timing: isSeparated ? 'separates' : 'coincides' };
 }
 
 /** Returns true if the members without the change show that the outage has another cause. */

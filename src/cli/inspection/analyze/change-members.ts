@@ -28,7 +28,10 @@ export type ComparedMember = ChangeHistory['pods'][number] & {
   readonly mayVote: boolean;
   /** How long the pod has been unready. Null if it is ready or does not exist. */
   readonly unreadyMs: number | null;
-  /** True if the pod ran for a long time before it failed, which makes its spec an unlikely cause. */
+  readonly hasCrashed: boolean;
+  /** True if the running server has worked, so that neither its spec nor its configuration keeps it from joining. */
+  readonly hasServerWorked: boolean;
+  /** True if the server has worked, or if the pod ran for a long time before it failed. */
   readonly hasWorked: boolean;
 };
 
@@ -54,7 +57,7 @@ const START_GRACE_MS = {
 const CRASH_LOOP_RESTARTS = 3;
 
 /** The faults that a pod can have while its server is in the quorum. */
-const SERVING_FAULT_CODES = ['pod-not-ready', 'sidecar-failing'];
+const SERVING_FAULT_CODES = ['pod-not-ready', 'sidecar-failing', 'data-server-down'];
 
 export function classifyMembers(
   { members, voterList }: AnalysisContext,
@@ -68,6 +71,7 @@ export function classifyMembers(
     const exists = phase !== 'Absent';
     const unreadyMs = ready === false ? details.unreadyMs : null;
     const own = causes.filter((cause) => cause.members.includes(name));
+    const hasServerWorked = hasWorkedSinceStart(member, pod?.serverAgeMs ?? null);
     return {
       name,
       ageMs,
@@ -80,12 +84,31 @@ export function classifyMembers(
       isDown: isMemberDown(member),
       mayVote: isInQuorum(member) !== false || member.server?.state === 'serving',
       unreadyMs,
+      hasCrashed: hasCrashed(member),
+      hasServerWorked,
       hasWorked:
-        unreadyMs !== null &&
-        restarts < CRASH_LOOP_RESTARTS &&
-        (ageMs ?? 0) - unreadyMs > RELATED_WITHIN_MS,
+        hasServerWorked ||
+        (unreadyMs !== null &&
+          restarts < CRASH_LOOP_RESTARTS &&
+          (ageMs ?? 0) - unreadyMs > RELATED_WITHIN_MS),
     };
   });
+}
+
+function hasCrashed({ details }: EvaluatedMember): boolean {
+  return details.containers.some(
+    (one) => isContainerFailing(one) || (one.role === 'server' && one.lastExit !== null),
+  );
+}
+
+/** Without a sidecar's history, a pod that was Ready after the start of its server counts as having worked. */
+function hasWorkedSinceStart(member: EvaluatedMember, serverAgeMs: number | null): boolean {
+  const { sidecarState, ready, details } = member;
+  if (hasCrashed(member) || isMemberDown(member) || isInQuorum(member) !== false) return false;
+  if (typeof sidecarState?.lastHealthyFrom === 'string') return true;
+  const wasReady =
+    ready === false && (serverAgeMs ?? 0) - details.unreadyMs > START_GRACE_MS.listening;
+  return wasReady && sidecarState?.lastHealthyFrom === undefined;
 }
 
 function determineState(
@@ -106,10 +129,8 @@ function determineState(
   const isBlamed = causes.some(namesFault);
   if (inQuorum === null) return isBlamed && member.ready === false ? 'blamed' : 'undecided';
   if (inQuorum && !isMissedByLeader(member, members)) return 'working';
-  const hasCrashed = details.containers.some(
-    (one) => isContainerFailing(one) || (one.role === 'server' && one.lastExit !== null),
-  );
-  if (hasCrashed || (isMemberDown(member) && causes.some(isConfirmedCause))) return 'failing';
+  if (hasCrashed(member) || (isMemberDown(member) && causes.some(isConfirmedCause)))
+    return 'failing';
   const hasContact = hasCause('member-syncing') || member.server?.state === 'serving';
   if (!hasContact && serverAgeMs > chooseStartGraceMs(member)) return 'failing';
   // A pod that is old enough to be blamed for a fault is old enough to be compared.

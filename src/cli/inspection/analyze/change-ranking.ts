@@ -1,8 +1,7 @@
 /**
- * Places the suspected changes among the ranked causes. A likely change comes after a confirmed cause,
- * but ahead of guesses and of repairs to the data. Any other change is a warning after the first cause:
- * its fields rarely cause that fault, the pod has long worked with it, the pod is still starting without
- * an error, or only the working pods have it.
+ * Places the changes among the ranked causes. A change that separates the failing pods from the working ones is
+ * strong evidence: it follows a confirmed cause, but precedes suspicions and repairs to the data. A change that
+ * only coincides in time ranks below every cause that names a fault, and is a note beside an observed one.
  */
 import { hasRole, hasTrait } from '../../../model/findings.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
@@ -11,7 +10,7 @@ import { KEEP_OUTDATED_PODS_ADVICE } from '../collect/resource-checks.ts';
 import { type Change, findChanges } from './change-causes.ts';
 import { type ChangeContext, classifyMembers } from './change-members.ts';
 import type { AnalysisContext } from './evaluate-member.ts';
-import { isWarningOrCritical } from './ranking.ts';
+import { classifyEvidence, isWarningOrCritical, shareMember } from './ranking.ts';
 import type { DiagnosedProblem } from './schema.ts';
 import { advisesChangingData } from './volume-causes.ts';
 
@@ -54,58 +53,88 @@ export function addChanges(
   const members = classifyMembers(analysis, history, ranked);
   const context = { history, namespace, strategyPatch, members };
   const changes = findChanges(context);
-  const likely = changes
-    .filter(({ problem, timing }) => timing === 'coincides' && !isUnrelated(problem, ranked))
-    .map(({ problem }) => problem);
-  const unlikely = changes.filter(({ problem }) => !likely.includes(problem)).map(weakenChange);
+  const fault = ranked.find(
+    (cause) =>
+      !cause.follows &&
+      !isSymptom(cause, analysis) &&
+      cause.severity === 'critical' &&
+      (hasRole(cause.code, 'cause') || cause.certainty === 'confirmed'),
+  );
+  // If every pod with the change crashes, the change is the only lead to the origin of that fault.
+  const isStrong = ({ problem, timing }: Change): boolean =>
+    timing === 'separates' ||
+    (timing === 'coincides' &&
+      (fault === undefined ||
+        members.every(({ name, hasCrashed }) => hasCrashed || !problem.members.includes(name))));
+  const likely = changes.filter(
+    (change) => isStrong(change) && !isUnrelated(change.problem, ranked),
+  );
+  const isObserved = fault !== undefined && classifyEvidence(fault, analysis) === 'observed';
+  const unlikely = changes
+    .filter((change) => !likely.includes(change))
+    .map((change) => weakenChange(change, isObserved));
   const causes = ranked
     .map((cause) => withdrawRolloutAdvice(cause, context))
     .map((cause) => postponeRepair(cause, changes, analysis));
-  const withLikely = insertLikelyChanges(causes, likely, analysis, context);
-  const [first] = withLikely;
-  const position = Math.max(
-    withLikely.findLastIndex(isChange) + 1,
-    first !== undefined && isWarningOrCritical(first) ? 1 : 0,
+  const withLikely = insertLikelyChanges(
+    causes,
+    likely.map(({ problem }) => problem),
+    analysis,
+    context,
   );
-  return withLikely.toSpliced(position, 0, ...unlikely);
+  const position =
+    withLikely.findLastIndex((cause) => isWarningOrCritical(cause) && !cause.follows) + 1;
+  return [
+    ...withLikely.toSpliced(position, 0, ...unlikely.filter(isWarningOrCritical)),
+    ...unlikely.filter((change) => !isWarningOrCritical(change)),
+  ];
+}
+
+function isSymptom({ code }: DiagnosedProblem, { members }: AnalysisContext): boolean {
+  return (
+    hasRole(code, 'state', 'symptom') ||
+    members.some(({ log }) => log?.match?.signature.symptom && log.match.signature.code === code)
+  );
 }
 
 function insertLikelyChanges(
   causes: readonly DiagnosedProblem[],
   changes: readonly DiagnosedProblem[],
-  { members, profile }: AnalysisContext,
+  analysis: AnalysisContext,
   compared: ChangeContext,
 ): readonly DiagnosedProblem[] {
   if (changes.length === 0) return causes;
-  const loggedSymptoms = members.flatMap(({ log }) =>
-    log?.match?.signature.symptom ? log.match.signature.code : [],
-  );
   const explained = causes.map((cause) =>
-    isWarningOrCritical(cause) &&
-    (hasRole(cause.code, 'state', 'symptom') || loggedSymptoms.includes(cause.code))
-      ? { ...cause, follows: true }
-      : cause,
+    isWarningOrCritical(cause) && isSymptom(cause, analysis) ? { ...cause, follows: true } : cause,
   );
   const [first] = explained;
   if (first === undefined || !isWarningOrCritical(first) || first.follows)
     return [...changes, ...explained];
   const isRepair =
-    advisesChangingData(first, profile) && changes.some((change) => shareMember(change, first));
+    advisesChangingData(first, analysis.profile) &&
+    changes.some((change) => shareMember(change, first));
   // If only a suspected fault shows that the members fail, the change is no more certain than that fault.
   const isOnlyEvidence = !compared.members.some(
     ({ name, state }) =>
       state === 'failing' && changes.some(({ members }) => members.includes(name)),
   );
-  // Clients must stop during a split brain, even if it is only suspected.
   const staysFirst =
-    first.code === 'split-brain' ||
+    classifyEvidence(first, analysis) === 'data-risk' ||
     (!isRepair && (first.certainty === 'confirmed' || isOnlyEvidence));
   return explained.toSpliced(staysFirst ? 1 : 0, 0, ...changes);
 }
 
 /** Keeps a change that probably is not the cause, because it is still what sets the failing pods apart. */
-function weakenChange({ problem, timing }: Change): DiagnosedProblem {
+function weakenChange({ problem, timing }: Change, isFaultObserved: boolean): DiagnosedProblem {
   const { commands: _, ...withoutCommands } = problem;
+  if (timing === 'coincides' && isFaultObserved) {
+    return {
+      ...withoutCommands,
+      severity: 'info',
+      summary: `Only the timing links the failure to this change: ${problem.evidence.map((line) => line.split(': ', 1)[0]).join(', ')}.`,
+      remedy: 'Revert the change only if it has led to the first cause.',
+    };
+  }
   return timing === 'too-early'
     ? {
         ...withoutCommands,
@@ -132,12 +161,10 @@ function postponeRepair(
   if (codes.length === 0 || !advisesChangingData(cause, profile)) return cause;
   const check = `Rule out ${joinWithAnd([...new Set(codes)])} before you write or move any data, because a repair would hide a mistake in that change.`;
   // The remedy for a split brain starts by stopping the clients, which cannot wait.
-  const steps = cause.code === 'split-brain' ? [cause.remedy, check] : [check, cause.remedy];
+  const steps = hasTrait(cause.code, 'discards-writes')
+    ? [cause.remedy, check]
+    : [check, cause.remedy];
   return { ...cause, remedy: steps.join(' ') };
-}
-
-function shareMember(a: DiagnosedProblem, b: DiagnosedProblem): boolean {
-  return a.members.some((name) => b.members.includes(name));
 }
 
 function isUnrelated(change: DiagnosedProblem, causes: readonly DiagnosedProblem[]): boolean {

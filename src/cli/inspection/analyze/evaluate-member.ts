@@ -12,6 +12,7 @@ import { leadsQuorum } from '../../../quorum/ensemble/leaders.ts';
 import type { VoterList } from '../../../quorum/ensemble/voter-list.ts';
 import { STATE_BEFORE_FIRST_SCAN } from '../../../quorum/state.ts';
 import { assessMemberHealth } from '../../../report/assess.ts';
+import type { ObjectOwner } from '../collect/change-history.ts';
 import type {
   ClientService,
   CollectedPod,
@@ -62,6 +63,7 @@ export interface ParsedMemberData extends PodStatusSummary {
    */
   readonly probe: MemberReport | null;
   readonly sidecarFindings?: CollectedPod['sidecarFindings'];
+  readonly sidecarState?: CollectedPod['sidecarState'];
   /** The mesh proxy's configuration, which may be known even if the sockets are not. */
   readonly envoy?: CollectedPod['envoy'];
   readonly details: PodFailureDetails;
@@ -235,6 +237,8 @@ export interface AnalysisContext {
   readonly meshResources?: MeshResources | undefined;
   readonly networkPolicies?: NetworkPolicyCheck | undefined;
   readonly namespace?: string | null;
+  /** The tool that would overwrite a change to the StatefulSet. */
+  readonly owner?: ObjectOwner | null | undefined;
   readonly isParallel: boolean;
   /** The command that the StatefulSet needs so that a deleted pod gets the newest template. */
   readonly strategyPatch?: string | undefined;

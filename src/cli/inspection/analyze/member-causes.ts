@@ -14,21 +14,27 @@ import type { MemberFinding } from './member-findings.ts';
 import type { DiagnosedProblem } from './schema.ts';
 
 export function findHungMembers({ members, profile }: AnalysisContext): DiagnosedProblem[] {
-  return members.flatMap((member) => {
-    const sockets = findSocketsOfHungServer(member, profile);
-    if (sockets.length === 0) return [];
-    const { name } = member;
-    return createDiagnosedProblem({
+  const hung = members
+    .map((member) => ({ name: member.name, sockets: findSocketsOfHungServer(member, profile) }))
+    .filter(({ sockets }) => sockets.length > 0);
+  const names = hung.map(({ name }) => name);
+  const [first, ...others] = names;
+  if (first === undefined) return [];
+  const repetition = others.length === 0 ? '' : ` Then do the same for ${joinWithAnd(others)}.`;
+  return [
+    createDiagnosedProblem({
       code: 'hung',
-      members: [name],
-      headline: `${name} is hung`,
-      summary: `The server in ${name} does not read from its sockets. Received data stayed queued between two snapshots of the sockets.`,
-      evidence: formatSockets(sockets).map((row) => `${name}: ${row}`),
+      members: names,
+      headline: `${joinWithAnd(names)} ${others.length === 0 ? 'is' : 'are'} hung`,
+      summary: `The server in ${joinWithAnd(names)} does not read from its sockets. Received data stayed queued between two snapshots of the sockets.`,
+      evidence: hung.flatMap(({ name, sockets }) =>
+        formatSockets(sockets).map((row) => `${name}: ${row}`),
+      ),
       cause:
         'The process is stopped or starved of CPU, in a long garbage collection, or waiting for a disk.',
-      remedy: formatRemedy('hung', { POD: quoteShellArgument(name) }),
-    });
-  });
+      remedy: formatRemedy('hung', { POD: quoteShellArgument(first) }) + repetition,
+    }),
+  ];
 }
 
 /**
@@ -91,7 +97,7 @@ export function groupMemberProblemsByCode(
   all: readonly MemberFinding[],
 ): DiagnosedProblem[] {
   return [...groupBy(all, ({ finding }) => finding.code)].flatMap(([code, group]) => {
-    const [first] = group;
+    const first = group.find(({ finding }) => finding.severity === 'critical') ?? group[0];
     if (first === undefined) return [];
     const names = [...new Set(group.map(({ name }) => name))];
     const { severity, summary, cause, remedy } = first.finding;

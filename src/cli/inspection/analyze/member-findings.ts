@@ -12,6 +12,7 @@ import {
   isInQuorum,
   isMemberDown,
 } from './evaluate-member.ts';
+import { applyOutageReason, blocksWrites } from './reported-outages.ts';
 
 type AttributedFinding = ReportedFinding & { readonly isFromSidecar?: boolean };
 
@@ -33,7 +34,10 @@ export function listMemberFindings(context: AnalysisContext): MemberFinding[] {
         !own.some((one) => covers(one, finding)),
     );
     const kept = own.filter((finding) => !reported.some(({ code }) => code === finding.code));
-    return [...reported, ...kept].map((finding) => ({ name: member.name, finding }));
+    return [...reported, ...kept].map((finding) => ({
+      name: member.name,
+      finding: applyOutageReason(finding, member),
+    }));
   });
   // Failed connections only suggest loopback delivery. The members share their mesh configuration,
   // so better evidence from any of them replaces that suspicion.
@@ -81,25 +85,25 @@ export function hasDirectMeshEvidence(finding: AttributedFinding): boolean {
 }
 
 /**
- * Lists the sidecars' remaining findings. Those about a member that works become notes, because many
- * of them outlast a restart or an election by some seconds. Diverged data does not heal by itself.
+ * Lists the sidecars' remaining findings. A sidecar has the login and the history, so its critical findings and
+ * those that block writes count like the findings of `diagnose`. Its other findings about a working member
+ * become notes, because many of them outlast a restart or an election by some seconds.
  */
 export function listOtherSidecarFindings({ members, profile }: AnalysisContext): MemberFinding[] {
-  return members
-    .filter((member) => !isMemberDown(member))
-    .flatMap((member) => {
-      const isOut = member.probe?.verdict === 'broken' || isInQuorum(member) === false;
-      return listReportedFindings(member, profile)
+  return members.flatMap((member) => {
+    const isOut = member.probe?.verdict === 'broken' || isInQuorum(member) === false;
+    return (
+      listReportedFindings(member, profile)
         .filter(({ code }) => !hasTrait(code, 'breaks-new-connections'))
+        // A pod's separate data server can still run while its voter is down.
+        .filter(({ code }) => !isMemberDown(member) || blocksWrites(code, member))
+        .map((finding) => applyOutageReason(finding, member))
         .map((finding) => ({
           name: member.name,
-          finding: isOut || isConfirmedDivergence(finding) ? finding : convertToNote(finding),
-        }));
-    });
-}
-
-function isConfirmedDivergence({ code, certainty }: ReportedFinding): boolean {
-  return code === 'data-diverged' && certainty === 'confirmed';
+          finding: isOut || finding.severity === 'critical' ? finding : convertToNote(finding),
+        }))
+    );
+  });
 }
 
 function convertToNote(finding: ReportedFinding): ReportedFinding {

@@ -17,7 +17,7 @@ import {
 } from './evaluate-member.ts';
 import type { DiagnosedProblem } from './schema.ts';
 
-const RESIZE_GUIDE = 'deploy/OPERATIONS.md#resizing';
+export const RESIZE_GUIDE = 'deploy/OPERATIONS.md#resizing';
 
 type MemberWithList = EvaluatedMember & { readonly list: MemberList };
 
@@ -105,37 +105,6 @@ function findUnsafeVoterLists(context: AnalysisContext): DiagnosedProblem[] {
       cause: 'More than one voter was added or removed in a single step.',
       remedy: `Do not restart the leader. Apply the previous manifest, and delete the pods that still have the new list one at a time. Then add or remove one voter at a time (${RESIZE_GUIDE}).`,
       evidence: describeVoterLists(members),
-    }),
-  ];
-}
-
-/**
- * Reports members that are still configured as voters although a scale-down of the StatefulSet
- * removes their pods.
- */
-export function findScaledDownVoters({ members }: AnalysisContext): DiagnosedProblem[] {
-  const remaining = members.filter(({ isSurplus }) => !isSurplus);
-  const lists = remaining.flatMap(({ list }) => list ?? []);
-  // The list of a single follower may be wrong, so it does not prove a scale-down.
-  const isVoter = (name: string): boolean =>
-    remaining.some((member) => isLeader(member) && member.list?.voters.includes(name)) ||
-    lists.filter(({ voters }) => voters.includes(name)).length * 2 > lists.length;
-  const removed = listNames(members.filter(({ name, isSurplus }) => isSurplus && isVoter(name)));
-  const [first] = removed;
-  if (first === undefined) return [];
-  const replicas = remaining.length;
-  return [
-    createDiagnosedProblem({
-      code: 'scaled-below-voters',
-      certainty: lists.some(({ source }) => source === 'server') ? 'confirmed' : 'suspected',
-      members: removed,
-      headline: `replicas is ${replicas}, but the voter list still includes ${joinWithAnd(removed)}`,
-      summary:
-        'The StatefulSet was scaled to fewer replicas than there are configured voters, so the removed pods count as failed voters.',
-      cause:
-        "kubectl scale does not change the servers' voter list. Pods whose readiness comes from quorum-probe may also stay ready without a quorum, because the sidecar expects the missing pods to return.",
-      remedy: `${formatRemedy('scaled-below-voters', { NAME: quoteShellArgument(first.replace(/-\d+$/, '')), SIZE: String(replicas + removed.length) })} See ${RESIZE_GUIDE}.`,
-      evidence: [...new Set(lists.map((list) => `voters: ${formatVoters(list)}`))],
     }),
   ];
 }
@@ -292,7 +261,7 @@ function listMembersWithOwnList({ members, profile }: AnalysisContext): MemberWi
   });
 }
 
-function listNames(members: readonly EvaluatedMember[]): string[] {
+export function listNames(members: readonly EvaluatedMember[]): string[] {
   return members.map(({ name }) => name);
 }
 

@@ -1,4 +1,5 @@
 /** Finds the failures that the admission policy of `inject --policy` causes itself. */
+
 import { formatRemedy } from '../../../model/cause-remedies.ts';
 import {
   formatPolicyCommand,
@@ -14,6 +15,7 @@ import {
   type EvaluatedMember,
 } from './evaluate-member.ts';
 import { formatRestartCommand } from './policy-advice.ts';
+import { listOutageReasons } from './reported-outages.ts';
 import type { DiagnosedProblem } from './schema.ts';
 
 /** Matches the names of the sidecar's container and volumes, but not a namespace that starts like them. */
@@ -90,7 +92,10 @@ function findOutdatedSecret(member: EvaluatedMember): Drift[] {
 export function findOutdatedPolicy({
   members,
   namespace = null,
+  hasQuorum,
 }: AnalysisContext): DiagnosedProblem[] {
+  // The remedy restarts every pod, which must wait until an outage of the servers has ended.
+  const isOutage = !hasQuorum || listOutageReasons(members).length > 0;
   const all = members.flatMap((member) => [
     ...findOutdatedSize(member),
     ...findOutdatedSecret(member),
@@ -107,7 +112,7 @@ export function findOutdatedPolicy({
     {
       ...createDiagnosedProblem({
         code: 'policy-outdated',
-        severity: first.severity,
+        severity: isOutage ? 'info' : first.severity,
         certainty: sidecar.isConfirmed ? 'confirmed' : 'suspected',
         members: [...new Set(drifts.map(({ member }) => member.name))],
         headline: `the ${subject}`,

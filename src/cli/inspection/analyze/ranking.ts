@@ -1,111 +1,162 @@
-/** Orders causes by what each kind of cause declares about the others. `causes.ts` has the table. */
+/**
+ * Ranks causes by their evidence: first a risk of losing data, then what is observed now, and then what was only
+ * logged or inferred. `change-ranking.ts` adds the changes, of which those that only coincide in time come last.
+ */
+import { hasRole, hasTrait } from '../../../model/findings.ts';
+import { type AnalysisContext, isMemberDown } from './evaluate-member.ts';
 import type { DiagnosedProblem } from './schema.ts';
 
-/** A kind of cause. Among causes with the same role, the order of the table decides. */
-export interface CauseRule<Kind extends string, Sources> {
-  readonly kind: Kind;
-  /**
-   * A `root` is listed first, unless another cause explains it. A `symptom` is the effect of any
-   * root. An `aside` does not explain the failure, and is listed last.
-   */
-  readonly role: 'root' | 'symptom' | 'aside';
-  /** `named` has the members that the roots and symptoms of the earlier rules name. */
-  readonly find: (sources: Sources, named: ReadonlySet<string>) => readonly DiagnosedProblem[];
-  /** The kinds of causes that this cause turns into symptoms, if all their members are explained. */
-  readonly explainsOnItsMembers?: readonly Kind[];
-  /** The kinds of causes that this cause turns into symptoms, also if they concern other members. */
-  readonly explains?: readonly Kind[];
-  /** Returns true for a cause whose remedy would be wrong or harmful while this cause is present. */
-  readonly contradicts?: (other: DiagnosedProblem, sources: Sources) => boolean;
-  /** This cause is omitted if a cause of these kinds is found. */
-  readonly ruledOutBy?: readonly Kind[];
-  /** If true, a cause is omitted if another rule finds the same code. A note replaces only a note. */
-  readonly isFallback?: boolean;
-}
+/** How the causes of a finder relate to the others. */
+export type Layer =
+  /** The cause names what must be corrected, and explains the effects on its members. */
+  | 'origin'
+  /** The cause is what the sockets or the status show about a member. */
+  | 'effect'
+  /** The cause concerns clients, replicas or Kubernetes objects, and neither explains nor follows another. */
+  | 'separate'
+  /** The cause is reported only if no origin or effect names a fault in a running member or in its own members. */
+  | 'guess'
+  /** The cause follows from any other. */
+  | 'symptom'
+  /** The problem does not explain the failure, and is listed last. */
+  | 'aside';
 
-interface Candidate<Kind extends string, Sources = never> {
-  readonly rule: Omit<CauseRule<Kind, Sources>, 'find'>;
+export interface Candidate {
+  readonly layer: Layer;
   readonly cause: DiagnosedProblem;
+  /** Selects the causes that misread this one, and whose remedies would therefore be wrong. */
+  readonly isMisreadAs?: ((other: DiagnosedProblem) => boolean) | undefined;
 }
 
-/** Returns the root causes, followed by their symptoms and then by everything else. */
-export function rankCauses<Kind extends string, Sources>(
-  rules: readonly CauseRule<Kind, Sources>[],
-  sources: Sources,
-  verify: (cause: DiagnosedProblem, sources: Sources) => DiagnosedProblem | null,
+const EVIDENCE_ORDER = ['data-risk', 'observed', 'indirect'] as const;
+type Evidence = (typeof EVIDENCE_ORDER)[number];
+
+/** Returns true if a server has writes that a repair would discard. The profiles define the code of a standalone server. */
+export function mayDiscardWrites({ code, severity, certainty }: DiagnosedProblem): boolean {
+  const isStandalone = code === 'standalone-mode' && certainty === 'confirmed';
+  return severity === 'critical' && (isStandalone || hasTrait(code, 'discards-writes'));
+}
+
+export function classifyEvidence(
+  cause: DiagnosedProblem,
+  context: AnalysisContext,
+  layer?: Layer,
+): Evidence {
+  const { code, severity, certainty } = cause;
+  if (mayDiscardWrites(cause) || hasTrait(code, 'risks-data')) return 'data-risk';
+  if (isOnlyLogged(cause, context)) return 'indirect';
+  const isFault =
+    hasRole(code, 'cause') || (hasRole(code, 'last-step') && certainty === 'confirmed');
+  return layer === 'origin' || (isFault && severity === 'critical') ? 'observed' : 'indirect';
+}
+
+/** The log of a stopped server gives the reason for an observed exit, but a running server may have recovered. */
+function isOnlyLogged(cause: DiagnosedProblem, { members }: AnalysisContext): boolean {
+  const affected = members.filter(({ name }) => cause.members.includes(name));
+  const logged = affected.flatMap(({ name, log }) =>
+    (log?.match?.lines ?? []).map((line) => `${name}: ${line}`),
+  );
+  const isQuoted = affected.some(({ log }) => log?.match?.signature.code === cause.code);
+  const isInferred =
+    cause.certainty === 'suspected' &&
+    cause.evidence.length > 0 &&
+    cause.evidence.every((row) => logged.includes(row));
+  return (isQuoted || isInferred) && !affected.some(isMemberDown);
+}
+
+/** Returns the root causes, their symptoms and then everything else. With equal evidence, the given order decides. */
+export function rankCauses(
+  found: readonly Candidate[],
+  context: AnalysisContext,
 ): DiagnosedProblem[] {
-  const found = findCandidates(rules, sources).flatMap(({ rule, cause }) => {
-    const verified = verify(cause, sources);
-    return verified === null ? [] : [{ rule, cause: verified }];
-  });
-  const possible = found.filter((one) => !found.some((other) => isRuledOutBy(one, other)));
-  const candidates = possible.map((one) => withdrawContradictedRemedy(one, possible, sources));
-  const relevant = candidates.filter(({ rule }) => rule.role !== 'aside');
-  const roots = relevant.filter(
-    (one) => one.rule.role === 'root' && !one.cause.follows && !isExplained(one, candidates),
+  const getRank = ({ cause, layer }: Candidate): number =>
+    EVIDENCE_ORDER.indexOf(classifyEvidence(cause, context, layer));
+  const candidates = found
+    .filter(
+      (one, index) =>
+        one.layer !== 'guess' ||
+        !found.some((other, at) => refutesGuess(other, one, at < index, context)),
+    )
+    .map((one) => (getRank(one) === 0 ? one : withdrawMisreading(one, found)));
+  const possible = candidates.filter(isPossibleRoot).sort((a, b) => getRank(a) - getRank(b));
+  const roots = possible.filter(
+    (one, index) => getRank(one) === 0 || !isExplained(one, possible.slice(0, index), context),
   );
-  const symptoms = relevant
-    .filter((one) => !roots.includes(one))
-    .map((one) => ({ ...one.cause, follows: roots.length > 0 || isExplained(one, candidates) }));
+  const relevant = candidates.filter(({ layer }) => layer !== 'aside');
+  const symptoms = relevant.filter((one) => !roots.includes(one));
+  const hasLoggedSymptom = symptoms.some(({ cause }) => cause.follows);
   const asides = candidates.filter(
-    ({ rule, cause }) =>
-      rule.role === 'aside' && !relevant.some((other) => other.cause.code === cause.code),
+    ({ cause }) => !relevant.some((one) => one.cause.code === cause.code),
   );
-  return [...roots.map(getCause), ...symptoms, ...asides.map(getCause)];
+  return [
+    ...roots.map(({ cause }) => cause),
+    ...symptoms.map(({ cause }) => ({
+      ...cause,
+      follows: roots.length > 0 || (hasLoggedSymptom && hasRole(cause.code, 'symptom')),
+    })),
+    ...asides.map(({ cause }) => cause),
+  ];
 }
 
-function isRuledOutBy<Kind extends string>(
-  { rule, cause }: Candidate<Kind>,
-  other: Candidate<Kind>,
+function isPossibleRoot({ layer, cause }: Candidate): boolean {
+  return layer !== 'symptom' && layer !== 'aside' && !cause.follows;
+}
+
+function refutesGuess(
+  other: Candidate,
+  guess: Candidate,
+  isEarlier: boolean,
+  { members }: AnalysisContext,
 ): boolean {
-  if (rule.ruledOutBy?.includes(other.rule.kind)) return true;
-  const isRepeated =
-    other.cause.code === cause.code &&
-    (isWarningOrCritical(other.cause) || !isWarningOrCritical(cause));
-  return rule.isFallback === true && !other.rule.isFallback && isRepeated;
+  if (other.layer === 'guess') return isEarlier;
+  const { code, members: names } = other.cause;
+  const isAboutStoppedMembers =
+    names.length > 0 && members.filter(({ name }) => names.includes(name)).every(isMemberDown);
+  const isElsewhere =
+    isAboutStoppedMembers && (hasRole(code, 'state') || !shareMember(other.cause, guess.cause));
+  return isPossibleRoot(other) && other.layer !== 'separate' && !isElsewhere;
 }
 
-function findCandidates<Kind extends string, Sources>(
-  rules: readonly CauseRule<Kind, Sources>[],
-  sources: Sources,
-): Candidate<Kind, Sources>[] {
-  const found: Candidate<Kind, Sources>[] = [];
-  for (const rule of rules) {
-    const named = collectMembers(found.filter((one) => one.rule.role !== 'aside').map(getCause));
-    found.push(...rule.find(sources, named).map((cause) => ({ rule, cause })));
-  }
-  return found;
-}
-
-/** A contradicted cause becomes a symptom, and its remedy refers to the cause that contradicts it. */
-function withdrawContradictedRemedy<Kind extends string, Sources>(
-  candidate: Candidate<Kind, Sources>,
-  candidates: readonly Candidate<Kind, Sources>[],
-  sources: Sources,
-): Candidate<Kind> {
-  const { rule, cause } = candidate;
-  const other = candidates.find(
-    (one) => one.rule !== rule && one.rule.contradicts?.(cause, sources),
-  );
-  if (other === undefined) return candidate;
-  const remedy = `Resolve ${other.cause.code} first. The usual remedy does not apply while that cause is present.`;
-  const role = rule.role === 'aside' ? 'aside' : 'symptom';
-  return { rule: { ...rule, role }, cause: { ...cause, remedy, follows: true } };
-}
-
-function isExplained<Kind extends string>(
-  { rule: { kind }, cause }: Candidate<Kind>,
-  candidates: readonly Candidate<Kind>[],
+/** An effect follows from the origins that rank above it, and a suspicion from a log yields to any such cause. */
+function isExplained(
+  { layer, cause }: Candidate,
+  stronger: readonly Candidate[],
+  context: AnalysisContext,
 ): boolean {
-  if (candidates.some(({ rule }) => rule.explains?.includes(kind))) return true;
+  const isDoubtful = cause.certainty === 'suspected' && isOnlyLogged(cause, context);
+  if (layer !== 'effect' && !hasRole(cause.code, 'state') && !isDoubtful) return false;
+  // A fault that waits for the next connection does not stop or freeze a server.
+  const isLatent = ({ cause: { code, severity } }: Candidate): boolean =>
+    severity === 'warning' &&
+    (hasTrait(code, 'breaks-new-connections') || hasTrait(code, 'rejoin-risk'));
+  const hasStopped = cause.code === 'hung' || cause.code === 'member-down';
   const explained = collectMembers(
-    candidates.filter(({ rule }) => rule.explainsOnItsMembers?.includes(kind)).map(getCause),
+    stronger
+      .filter((one) => one.layer === 'origin' || one.layer === 'guess' || isDoubtful)
+      .flatMap((one) => (hasStopped && isLatent(one) ? [] : one.cause)),
   );
   return cause.members.length > 0 && cause.members.every((name) => explained.has(name));
 }
 
-function getCause<Kind extends string>({ cause }: Candidate<Kind>): DiagnosedProblem {
-  return cause;
+function withdrawMisreading(candidate: Candidate, all: readonly Candidate[]): Candidate {
+  const origin = all.find((one) => one !== candidate && one.isMisreadAs?.(candidate.cause));
+  return origin
+    ? { ...candidate, cause: { ...deferRemedy(candidate.cause, origin.cause), follows: true } }
+    : candidate;
+}
+
+export function deferRemedy(
+  { commands: _, ...cause }: DiagnosedProblem,
+  { code }: DiagnosedProblem,
+): DiagnosedProblem {
+  return {
+    ...cause,
+    remedy: `Resolve ${code} first. The usual remedy does not apply while that cause is present.`,
+  };
+}
+
+export function shareMember(a: DiagnosedProblem, b: DiagnosedProblem): boolean {
+  return a.members.some((name) => b.members.includes(name));
 }
 
 export function collectMembers(causes: readonly DiagnosedProblem[]): Set<string> {

@@ -13,10 +13,11 @@ export function adviseRollback(
   context: ChangeContext,
   failing: readonly ComparedMember[],
   target: string,
+  isGuess: boolean,
 ): Advice {
   const { history, members, strategyPatch } = context;
   const { set, revisions } = history;
-  const deletion = adviseDeletion(context, failing);
+  const deletion = adviseDeletion(context, failing, isGuess);
   if (set === null) return joinSteps(createStep('Revert the change to the template.'), deletion);
   if (failing.every(({ revision }) => revision !== set.updateRevision)) {
     const text = 'The template has changed again, so check that it is now correct.';
@@ -32,7 +33,10 @@ export function adviseRollback(
     `kubectl rollout undo ${quoteShellArgument(`statefulset/${set.name}`)}${flag} --to-revision=${number}`,
   );
   const steps = [adaptToOwner(undo, set.owner), deletion];
-  const replacesVoter = members.some(({ mayVote, revision }) => mayVote && revision !== target);
+  // After a wrong guess, a rolling update would replace running servers that only lack their quorum.
+  const replacesVoter = members.some(
+    ({ mayVote, isDown, revision }) => (mayVote || (isGuess && !isDown)) && revision !== target,
+  );
   if (replacesVoter && set.pauseCommand !== null) {
     const text = `Set updateStrategy to OnDelete${set.owner ? ', also in its source,' : ''} until all pods work, because the rollback could otherwise stop a voter.`;
     steps.unshift(createStep(text, set.pauseCommand));
@@ -47,12 +51,13 @@ export function adviseConfigMapRestore(
   context: ChangeContext,
   failing: readonly ComparedMember[],
   { name, owner }: { readonly name: string; readonly owner: ObjectOwner | null },
+  isGuess: boolean,
 ): Advice {
   const edit = createStep(
     'Restore the content from your own copy, because Kubernetes keeps no earlier version.',
     `kubectl edit configmap ${quoteShellArgument(name)}${formatNamespaceFlag(context)}`,
   );
-  return joinSteps(adaptToOwner(edit, owner), adviseDeletion(context, failing));
+  return joinSteps(adaptToOwner(edit, owner), adviseDeletion(context, failing, isGuess));
 }
 
 export function advisePodRestore(
@@ -86,9 +91,18 @@ function adaptToOwner(step: Advice, owner: ObjectOwner | null): Advice {
 }
 
 /** The controller replaces no pod with OnDelete, and a rolling update waits for an unready pod. */
-function adviseDeletion(context: ChangeContext, failing: readonly ComparedMember[]): Advice {
+function adviseDeletion(
+  context: ChangeContext,
+  failing: readonly ComparedMember[],
+  isGuess = false,
+): Advice {
   const pods = failing.filter(({ exists }) => exists);
   if (pods.length === 0) return createStep('The controller then creates the missing pod.');
+  if (isGuess) {
+    return createStep(
+      'Only the timing points to this change, so keep the pods until their logs or events confirm it. A pod gets the restored settings when it is replaced.',
+    );
+  }
   if (pods.some(({ mayVote }) => mayVote)) {
     return createStep(
       'Then delete one failing pod at a time. Because it may still vote, do so only while all other members are in the quorum.',

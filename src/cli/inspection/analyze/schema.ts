@@ -3,6 +3,7 @@ import { ADDED_LATER } from '../../../model/added-fields.ts';
 import { ensembleDocumentSchema } from '../../../model/ensemble-schema.ts';
 import { MESH_KINDS } from '../../../model/link.ts';
 import { reportSchema } from '../../../model/report-schema.ts';
+import { REPLICATION_ROLES } from '../../../model/server-status.ts';
 import { type Immutable, SEVERITIES } from '../../../model/vocabulary.ts';
 
 const text = z.string();
@@ -40,7 +41,7 @@ const cause = z.strictObject({
   commands: texts
     .optional()
     .describe(
-      'The shell commands for the steps in `remedy`, in order. Only a suspected change has this field.',
+      'The shell commands for the steps in `remedy`, in order. Run only those of one cause, and then run `diagnose` again.',
     ),
   evidence: texts.describe(
     'The sockets, log lines and other facts that show the problem. Each entry names the pod or object that it comes from.',
@@ -74,6 +75,12 @@ const member = z.strictObject({
     .meta(ADDED_LATER)
     .describe(
       'The pod names of the voting members according to this member, or null if its member list is unknown.',
+    ),
+  dataRole: z
+    .enum(REPLICATION_ROLES)
+    .optional()
+    .describe(
+      "The role of the pod's data server, if that server replicates outside the quorum and its role is known.",
     ),
   seenBy: z
     .enum(['tables', 'probe', 'nothing'])

@@ -1,7 +1,12 @@
 /** Finds the causes that the servers' own status shows, and that their sockets cannot show. */
 
 import { formatRemedy } from '../../../model/cause-remedies.ts';
-import { groupBy } from '../../../model/collections.ts';
+import {
+  areRivalWriters,
+  findRivalWriters,
+  readWriterClaim,
+  type WriterClaim,
+} from '../../../quorum/local/rival-writers.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
 import {
   type AnalysisContext,
@@ -16,24 +21,42 @@ import type { DiagnosedProblem } from './schema.ts';
  * a side, because no server knows which writes the clients need.
  */
 export function findSeveralWriters({ members }: AnalysisContext): DiagnosedProblem[] {
-  return [...findSeveralPrimaries(members), ...findSeveralStandalones(members)].slice(0, 1);
+  const writers = findRivalWriters(members, getWriterClaim);
+  const primaries = writers.filter(({ server, probe }) => server?.replication ?? probe?.dataServer);
+  const standalones = writers.filter(({ server }) => server?.role === 'standalone');
+  return [
+    ...findSeveralPrimaries(primaries, members),
+    ...findSeveralStandalones(standalones, members),
+  ].slice(0, 1);
 }
 
-function findSeveralPrimaries(members: readonly EvaluatedMember[]): DiagnosedProblem[] {
-  const primaries = members.filter(
-    ({ server }) => server?.replication?.role === 'primary' && server.replication.group,
-  );
-  const [name, writers = []] =
-    [...groupBy(primaries, ({ server }) => server?.replication?.group)].find(
-      ([, group]) => group.length > 1,
-    ) ?? [];
-  if (name === undefined) return [];
+/** The sidecar speaks for a server that `diagnose` cannot log in to, and for one that is declared to run alone. */
+function getWriterClaim({ server, probe }: EvaluatedMember): WriterClaim {
+  const isUnread = server === null || server.replication?.role === 'unknown';
+  return isUnread || probe?.quorum.size === 1 ? (probe ?? {}) : readWriterClaim(server);
+}
+
+function findSeveralPrimaries(
+  rivals: readonly EvaluatedMember[],
+  members: readonly EvaluatedMember[],
+): DiagnosedProblem[] {
+  const [claim] = rivals.map(getWriterClaim);
+  if (claim === undefined) return [];
+  const writers = rivals.filter((member) => areRivalWriters(claim, getWriterClaim(member)));
+  const group = claim.primaryOf === undefined ? '' : ` of ${claim.primaryOf}`;
   const names = writers.map((member) => member.name);
   const withoutReplica = writers
-    .filter(({ server }) => server?.replication?.problem)
+    .filter(
+      ({ server, probe }) => server?.replication?.problem || probe?.dataServer?.isSynced === false,
+    )
     .map((member) => member.name);
   // The voters demote a returned primary within seconds, unless they have lost each other.
-  const mayBeFailover = members.every(({ server }) => server?.state !== 'not-serving');
+  // A sidecar reports two writers only after it has waited for that.
+  const mayBeFailover = members.every(
+    ({ server, sidecarFindings = [] }) =>
+      server?.state !== 'not-serving' &&
+      sidecarFindings.every(({ code }) => code !== 'multiple-writers'),
+  );
   const likelyStray =
     withoutReplica.length === 0 || withoutReplica.length === names.length
       ? ''
@@ -43,7 +66,7 @@ function findSeveralPrimaries(members: readonly EvaluatedMember[]): DiagnosedPro
       code: 'split-brain',
       certainty: mayBeFailover ? 'suspected' : 'confirmed',
       members: names,
-      headline: `${mayBeFailover ? 'Possible split' : 'Split'} brain: ${joinWithAnd(names)} each accept writes as the primary of ${name}; back up each one before you restart or demote it`,
+      headline: `${mayBeFailover ? 'Possible split' : 'Split'} brain: ${joinWithAnd(names)} each accept writes as the primary${group}; back up each one before you restart or demote it`,
       summary: `${joinWithAnd(names)} each report the role of the primary, so their data diverges with every write.${likelyStray}`,
       cause: mayBeFailover
         ? 'A failover leaves two primaries for some seconds. If this lasts, a server has started as a primary of its own.'
@@ -54,18 +77,19 @@ function findSeveralPrimaries(members: readonly EvaluatedMember[]): DiagnosedPro
   ];
 }
 
-function describeReplication({ name, server }: EvaluatedMember): string[] {
-  const { role = 'unknown', problem } = server?.replication ?? {};
+function describeReplication({ name, server, probe }: EvaluatedMember): string[] {
+  const { role = probe?.dataServer?.role ?? 'unknown', problem } = server?.replication ?? {};
   if (role === 'unknown') return [];
   const voter = server?.reason ? `; its voter reports that ${server.reason}` : '';
   return [`${name}: the data server is a ${role}${problem ? ` and ${problem}` : ''}${voter}`];
 }
 
 /** If a leader has a quorum, the voter lists and the logs show which member has left its ensemble. */
-function findSeveralStandalones(members: readonly EvaluatedMember[]): DiagnosedProblem[] {
-  const names = members
-    .filter(({ server }) => server?.role === 'standalone' && server.state === 'serving')
-    .map(({ name }) => name);
+function findSeveralStandalones(
+  writers: readonly EvaluatedMember[],
+  members: readonly EvaluatedMember[],
+): DiagnosedProblem[] {
+  const names = writers.map(({ name }) => name);
   if (names.length < 2 || members.some(isLeader)) return [];
   return [
     createDiagnosedProblem({

@@ -5,6 +5,11 @@ import { isChange } from './change-ranking.ts';
 import { type EvaluatedMember, isMemberDown } from './evaluate-member.ts';
 import { isConfirmedCause } from './observations.ts';
 import { isWarningOrCritical } from './ranking.ts';
+import {
+  describeUncheckedWrites,
+  isQuorumLossReported,
+  listOutageReasons,
+} from './reported-outages.ts';
 import type { DiagnosedProblem, Health } from './schema.ts';
 import { EXEC_FORBIDDEN, explainUnknownHealth, suggestHowToRead } from './unknown-health.ts';
 
@@ -50,13 +55,18 @@ export function summarizeDiagnosis(input: SummaryInput): SummaryParts {
   const headlines = selectHeadlines(causes);
   // Omit the usual "N of M voters in quorum" during a split brain, because each side has its own
   // quorum.
-  if (causes[0]?.code === 'split-brain') {
+  if (causes[0] !== undefined && hasTrait(causes[0].code, 'discards-writes')) {
     const changes = causes.filter(isChange).map(({ headline }) => headline);
     return { state: [causes[0].headline], headlines: changes, caveats: [] };
   }
-  if (ensemble === null) return summarizeWithoutSockets(input.members, headlines);
+  const outages = describeOutages(input);
+  if (ensemble === null) {
+    const parts = summarizeWithoutSockets(input.members, headlines);
+    return { ...parts, state: [...outages, ...parts.state] };
+  }
   return {
     state: [
+      ...outages,
       causes.length > 0 || health === 'unknown'
         ? describeQuorum(ensemble, causes, health, input.areVotersAssumed)
         : formatEnsembleHealthLine(ensemble, Date.parse(ensemble.at)),
@@ -64,10 +74,23 @@ export function summarizeDiagnosis(input: SummaryInput): SummaryParts {
     headlines,
     caveats: [
       ...(input.members.some(({ server }) => server?.areVotesUnread) ? [UNREAD_VOTES] : []),
+      ...(ensemble.verdict === 'broken' || outages.length > 0
+        ? []
+        : describeUncheckedWrites(input.members)),
       ...(health === 'unknown' ? explainUnknownHealth(input.members, input.size) : []),
       ...(ensemble.verdict === 'broken' ? [] : describeRestartRisks(input.causes, headlines)),
     ],
   };
+}
+
+/** Names the outages by the reasons of their pages, unless the count of the voters already shows them. */
+function describeOutages({ members, ensemble }: SummaryInput): string[] {
+  const reasons = listOutageReasons(members);
+  const isLossUnseen = ensemble?.verdict !== 'broken' && isQuorumLossReported(members);
+  return [
+    ...(reasons.length > 0 ? [`Writes are failing (${reasons.join(', ')})`] : []),
+    ...(isLossUnseen ? ['The sidecars report a lost quorum (no-majority)'] : []),
+  ];
 }
 
 export function isRejoinRisk(cause: DiagnosedProblem): boolean {

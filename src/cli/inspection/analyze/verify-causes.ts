@@ -29,10 +29,7 @@ const CHECKS_BY_CODE: ReadonlyMap<string, Check> = new Map([
   ['jvm-option-refused', dropIfEveryMember(hasStarted)],
   ['cannot-listen', dropIfEveryMember(listensForPeers)],
   ['own-address-not-local', dropIfEveryMember(listensForPeers)],
-  [
-    'standalone-mode',
-    dropIfEveryMember(({ server }) => server?.role === 'follower' || server?.role === 'leader'),
-  ],
+  ['standalone-mode', checkStandalone],
   ['followers-missing', dropIfEveryMember((_, { members }) => members.some(isServingLeader))],
   ['peer-refuses-connections', checkRefusingPeer],
   ['data-dir-not-writable', checkUnwritableVolume],
@@ -41,6 +38,7 @@ const CHECKS_BY_CODE: ReadonlyMap<string, Check> = new Map([
   ['members-unresolved', checkUnresolvedNames],
   ['leader-without-quorum', checkPresumedLeader],
   ['member-down', checkUnexplainedStop],
+  ['disruption-budget-too-wide', checkBudget],
 ]);
 
 /** Returns the cause, a weaker form of it, or null if it must not be reported. */
@@ -118,6 +116,22 @@ function checkRefusingPeer(cause: DiagnosedProblem, { members }: Facts): Diagnos
     cause:
       'A setting of the connecting pod diverts the connection, a firewall rejects it, or the peer was not running yet.',
     remedy: `Check with kubectl logs ${quoteShellArgument(cause.members[0] ?? 'POD')} --since=2m whether the error continues. If it does, compare that pod's settings with those of a working pod, and then check the firewalls.`,
+  };
+}
+
+/** The first line must warn of the loss, because the obvious repair is to restore the other members. */
+function checkStandalone(
+  cause: DiagnosedProblem,
+  { affected, members }: Facts,
+): DiagnosedProblem | null {
+  const roles = affected.map(({ server }) => server?.role);
+  if (roles.length > 0 && roles.every((role) => role === 'follower' || role === 'leader'))
+    return null;
+  if (!roles.includes('standalone') || members.length === 1) return cause;
+  return {
+    ...cause,
+    headline: `${cause.headline} and accepts writes alone; back it up before it joins the others`,
+    remedy: `Stop the clients and back up this server first, because it discards its writes when it joins the others. ${cause.remedy}`,
   };
 }
 
@@ -205,6 +219,11 @@ function checkUnexplainedStop(
       explained.has(name) || (index > 0 && phase === 'Absent' && !isParallel),
   );
   return { ...cause, follows };
+}
+
+/** The budget was compared with the remaining replicas, so it fits again once a scale-down is undone. */
+function checkBudget(cause: DiagnosedProblem, { members }: Facts): DiagnosedProblem | null {
+  return members.some((member) => member.isSurplus && isMemberDown(member)) ? null : cause;
 }
 
 /** A wrong restart can end the quorum, and a wrong change to files can lose data. */

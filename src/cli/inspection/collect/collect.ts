@@ -152,6 +152,7 @@ export async function collectEnsembleData(
           ...responses,
           // A rollout causes short-lived findings itself, and needs only the one that explains a refusal.
           ...(!explain && {
+            sidecarState: undefined,
             sidecarFindings: responses.sidecarFindings?.filter(
               ({ code }) => code === 'quorum-at-risk',
             ),

@@ -13,6 +13,7 @@ import { type Immutable, SEVERITIES } from '../../../model/vocabulary.ts';
 import { changeHistorySchema } from './change-history.ts';
 import { logResultSchema } from './log-result.ts';
 import { reportedFindingsSchema } from './sidecar-findings.ts';
+import { sidecarStateSchema } from './sidecar-state.ts';
 
 /**
  * The format version of the folders that `diagnose --save` writes. The version increases only if
@@ -243,6 +244,7 @@ const pod = z.strictObject({
   report: memberReportSchema.nullable(),
   /** The findings in the report of the pod's quorum-probe sidecar. */
   sidecarFindings: reportedFindingsSchema.optional(),
+  sidecarState: sidecarStateSchema.optional(),
 });
 
 /**

@@ -33,11 +33,13 @@ interface MemberLists {
 
 /**
  * Determines which members each pod believes to be in the ensemble. Returns null if no server,
- * configuration or quorum-probe sidecar provides a member list.
+ * configuration or quorum-probe sidecar provides a member list. `trustsSidecarList` selects the pods whose
+ * sidecar's list may stand in for all other sources, even if it names pods that do not exist.
  */
 export function resolveMemberLists(
   pods: readonly CollectedPod[],
   { quorum }: Profile,
+  trustsSidecarList: (pod: CollectedPod) => boolean = () => false,
 ): MemberLists | null {
   const fromServers = pods.flatMap((pod) => {
     const entries = pod.server?.status.members;
@@ -60,6 +62,10 @@ export function resolveMemberLists(
       : readConfiguredList(pod, pods);
     if (list !== null) byPod.set(name, list);
   }
+  for (const pod of byPod.size === 0 ? pods.filter(trustsSidecarList) : []) {
+    const list = readSidecarList(pod, pods);
+    if (list !== null && list.voters.length > pods.length) byPod.set(pod.facts.name, list);
+  }
   const leaders = fromServers.filter(({ pod }) => pod.server?.status.role === 'leader');
   const preferred = (leaders.length === 1 ? leaders : fromServers).map(({ list }) => list);
   const candidates = preferred.length > 0 ? preferred : [...byPod.values()];
@@ -77,7 +83,7 @@ export function formatVoters({ voters, externalVoters }: MemberList): string {
 }
 
 function readConfiguredList(pod: CollectedPod, pods: readonly CollectedPod[]): MemberList | null {
-  const { configuredMembers, report, facts } = pod;
+  const { configuredMembers } = pod;
   if (configuredMembers !== null) {
     const list = translateHostsToPodNames('configuration', configuredMembers, pod, pods);
     // A list that omits this pod, or has unknown hosts in the place of other pods, is probably a template
@@ -85,18 +91,33 @@ function readConfiguredList(pod: CollectedPod, pods: readonly CollectedPod[]): M
     const required = list.externalVoters === 0 ? [pod] : pods;
     if (required.every((one) => includesMember(list, one.facts.name))) return list;
   }
+  const list = readSidecarList(pod, pods);
+  // After a scale-down, a quorum-probe sidecar can still be configured with members that the
+  // servers have removed. Its list is therefore used only if all listed pods exist.
+  const allExist = list?.voters.every((name) => pods.some((other) => other.facts.name === name));
+  return allExist ? list : null;
+}
+
+function readSidecarList(pod: CollectedPod, pods: readonly CollectedPod[]): MemberList | null {
+  const { report, facts } = pod;
   if (report === null || report.quorum.size !== report.peers.entries.length + 1) return null;
-  const hosts = [facts.name, ...report.peers.entries.map(({ name }) => name)];
+  const peers = report.peers.entries.map(({ name }) => name);
+  // The pod's own name gets the domain of a peer, by which the names of missing pods are recognized.
+  const ownHosts = [
+    facts.name,
+    ...peers.slice(0, 1).map((host) => host.replace(/^[^.]+/, facts.name)),
+  ];
   const list = translateHostsToPodNames(
     'probe',
-    hosts.map((host) => ({ hosts: [host], voter: true, self: false })),
+    [ownHosts, ...peers.map((host) => [host])].map((hosts) => ({
+      hosts,
+      voter: true,
+      self: false,
+    })),
     pod,
     pods,
   );
-  // After a scale-down, a quorum-probe sidecar can still be configured with members that the
-  // servers have removed. Its list is therefore used only if all listed pods exist.
-  const allExist = list.voters.every((name) => pods.some((other) => other.facts.name === name));
-  return allExist && list.externalVoters === 0 ? list : null;
+  return list.externalVoters === 0 ? list : null;
 }
 
 function translateHostsToPodNames(

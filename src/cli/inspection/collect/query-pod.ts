@@ -24,7 +24,7 @@ import type { DataCollectionDependencies } from './read-pod.ts';
 type ServerResponses = Pick<CollectedPod, 'srvr' | 'server' | 'statusGap' | 'dataServer'>;
 
 type PodResponses = ServerResponses &
-  Pick<CollectedPod, 'envoy' | 'report' | 'sidecarFindings'> & {
+  Pick<CollectedPod, 'envoy' | 'report' | 'sidecarFindings' | 'sidecarState'> & {
     /**
      * One error message for each failed request to the pod's server, mesh proxy or quorum-probe
      * sidecar.
@@ -84,8 +84,8 @@ export async function queryPodStatusEndpoints(
   );
   const responses = { ...status, envoy: applyProxyBypass(envoy, request.pod), gaps };
   if (sidecar === null) return { ...responses, report: null };
-  const { findings = [], ...report } = sidecar;
-  return { ...responses, report, sidecarFindings: findings };
+  const { findings = [], state, ...report } = sidecar;
+  return { ...responses, report, sidecarFindings: findings, sidecarState: state };
 }
 
 /**

@@ -6,12 +6,15 @@ import { getField } from '../../../model/json-fields.ts';
 import { DEFAULT_KUBECTL_LIMITS, type Kubectl } from '../../kubernetes/kubectl.ts';
 import { type PodObject, tryParseJson } from '../../kubernetes/objects.ts';
 import { type ReportedFinding, reportedFindingsSchema } from './sidecar-findings.ts';
+import { readLastHealthyStart, readSidecarState, type SidecarState } from './sidecar-state.ts';
 
 const REPORT_PATH = '/api/v1/report';
+const EVENTS_PATH = '/api/v1/events';
 const REPORT_LIMITS = { ...PEER_REQUEST_LIMITS, timeoutMs: 3_000 };
 
 export interface SidecarReport extends MemberReport {
   readonly findings?: readonly ReportedFinding[];
+  readonly state?: SidecarState;
 }
 
 type SidecarResponse =
@@ -21,8 +24,12 @@ type SidecarResponse =
 function parseSidecarResponse(result: HttpGetResult): SidecarResponse {
   const response = toPeerResponse(result);
   if (response.kind !== 'answered' || result.kind !== 'body') return response;
-  const findings = reportedFindingsSchema.parse(getField(tryParseJson(result.text), 'findings'));
-  return { kind: 'answered', report: { ...response.report, findings } };
+  const json = tryParseJson(result.text);
+  const findings = reportedFindingsSchema.parse(getField(json, 'findings'));
+  return {
+    kind: 'answered',
+    report: { ...response.report, findings, state: readSidecarState(json) },
+  };
 }
 
 /**
@@ -64,7 +71,15 @@ export async function fetchSidecarReport(
     };
     const full = parseSidecarResponse(await sendHttpGetWithLimits(request));
     // If the full report exceeds the size limits, the shorter view still gives the member's state.
-    return full.kind === 'invalid' ? await queryPeer(target, REPORT_LIMITS, client) : full;
+    if (full.kind === 'invalid') return await queryPeer(target, REPORT_LIMITS, client);
+    if (full.kind !== 'answered' || full.report.verdict === 'healthy') return full;
+    const events = await sendHttpGetWithLimits({ ...request, path: EVENTS_PATH });
+    if (events.kind !== 'body') return full;
+    const lastHealthyFrom = readLastHealthyStart(tryParseJson(events.text));
+    return {
+      ...full,
+      report: { ...full.report, state: { ...full.report.state, lastHealthyFrom } },
+    };
   };
   const { response, usesTls } = await sendWithTlsFallback(query);
   if (response.kind === 'answered') return response.report;

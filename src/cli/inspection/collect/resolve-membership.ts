@@ -2,7 +2,7 @@ import { quote, UsageError } from '../../../config/usage-error.ts';
 import type { Profile } from '../../../model/profile.ts';
 import type { Ensemble } from '../../../model/settings.ts';
 import type { DetectionOverrides } from '../request.ts';
-import { type CollectedEnsembleData, isSizeOverridden } from './collection.ts';
+import { type CollectedEnsembleData, type CollectedPod, isSizeOverridden } from './collection.ts';
 import { type MemberList, resolveMemberLists } from './member-lists.ts';
 import { createMissingPodPlaceholder } from './pod-details.ts';
 
@@ -23,10 +23,13 @@ export function resolveMembership(
   collection: CollectedEnsembleData,
   profile: Profile,
   { observers }: DetectionOverrides,
+  trustsSidecarList?: (pod: CollectedPod) => boolean,
 ): Membership {
   const { size } = collection;
   const fallback = buildEnsembleFromPods(collection, observers);
-  const lists = isSizeOverridden(size) ? null : resolveMemberLists(collection.pods, profile);
+  const lists = isSizeOverridden(size)
+    ? null
+    : resolveMemberLists(collection.pods, profile, trustsSidecarList);
   if (lists === null)
     return { pods: collection.pods, size, ensemble: fallback, observers, byPod: new Map() };
   const existing = collection.pods.map(({ facts }) => facts.name);

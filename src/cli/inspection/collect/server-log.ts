@@ -10,16 +10,18 @@ import type { EvidenceReader } from './pod-events.ts';
 
 /**
  * Searches the end of the server container's log for errors. If the container exited
- * recently, the output of `kubectl logs --previous` is searched first.
+ * recently, the output of `kubectl logs --previous` is searched first. The lines before `sinceTime` are skipped.
  */
 export async function scanServerLog(
   { kubectl, gaps }: EvidenceReader,
   pod: string,
   server: ContainerState | undefined,
   { name, logs: rules }: Profile,
+  sinceTime: string | null = null,
 ): Promise<LogAnalysis | null> {
   if (server === undefined || (!server.isRunning && server.lastExit === null)) return null;
-  const args = ['logs', pod, '-c', server.name, LOG_TAIL_FLAG];
+  const since = sinceTime === null ? [] : [`--since-time=${sinceTime}`];
+  const args = ['logs', pod, '-c', server.name, LOG_TAIL_FLAG, ...since];
   const [previous, current] = await Promise.all([
     server.lastExit === null ? null : kubectl.run([...args, '--previous'], LOG_LIMITS),
     kubectl.run(args, LOG_LIMITS),

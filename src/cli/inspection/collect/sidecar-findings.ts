@@ -9,8 +9,10 @@ const MAX_TEXT_CHARS = 2_000;
 
 const text = z.string().transform((value) => sanitizeLine(value, MAX_TEXT_CHARS));
 
+export const reportedCodeSchema = z.string().regex(/^[a-z][a-z0-9-]{0,62}$/);
+
 const finding = z.object({
-  code: z.string().regex(/^[a-z][a-z0-9-]{0,62}$/),
+  code: reportedCodeSchema,
   severity: z.enum(SEVERITIES).catch('warning'),
   certainty: z.enum(['suspected', 'confirmed']).catch('suspected'),
   summary: text,

@@ -1,0 +1,152 @@
+/** Carries the outages that page into the diagnosis, so that the page and `diagnose` name the same reason. */
+import { formatRemedy } from '../../../model/cause-remedies.ts';
+import { FINDING_CODES } from '../../../model/findings.ts';
+import {
+  OUTAGE_REASON_DESCRIPTIONS,
+  OUTAGE_REASONS,
+  type OutageReason,
+} from '../../../model/outage-reasons.ts';
+import { fillInRemedy } from '../../../model/remedy.ts';
+import { SYSTEM_OUTAGE_REMEDIES } from '../../../profiles/outage-remedies.ts';
+import { joinWithAnd } from '../../../util/terminal.ts';
+import type { ReportedFinding } from '../collect/sidecar-findings.ts';
+import {
+  type AnalysisContext,
+  createDiagnosedProblem,
+  type EvaluatedMember,
+  isMemberDown,
+} from './evaluate-member.ts';
+import type { DiagnosedProblem } from './schema.ts';
+
+/** These reasons usually result from failed members, whose own causes then have the remedy. */
+const SECONDARY_REASONS: readonly string[] = [
+  'replicas-missing',
+  'data-unavailable',
+  'shard-unavailable',
+  'no-primary',
+  'leader-stalled',
+] satisfies OutageReason[];
+
+/** Returns the reason for which writes fail according to the member's sidecar, or else according to its server. */
+function getOutageReason({ sidecarState, report }: EvaluatedMember): string | undefined {
+  return (
+    sidecarState?.writesFailing ?? report?.quorum.writesBlockedBy ?? sidecarState?.writesBlockedBy
+  );
+}
+
+export function listOutageReasons(members: readonly EvaluatedMember[]): string[] {
+  return [...new Set(members.flatMap((member) => getOutageReason(member) ?? []))];
+}
+
+/** Returns true if the member's finding with this code is the one that makes writes fail. */
+export function blocksWrites(code: string, member: EvaluatedMember): boolean {
+  const writes = FINDING_CODES.find((one) => one.code === code)?.writes;
+  const reason = getOutageReason(member);
+  if (writes !== 'by-refusal')
+    return writes !== undefined && 'reason' in writes && writes.reason === reason;
+  // The folders of releases before 0.8.0 have no reason, so the refusal of a primary stands for it.
+  return (
+    reason !== undefined || (member.sidecarState === undefined && member.probe?.primary === true)
+  );
+}
+
+/** Returns true if the cause blocks writes, and the repair of another member would not end that. */
+export function isIndependentOutage(
+  { code, members: names }: DiagnosedProblem,
+  { members }: AnalysisContext,
+): boolean {
+  return members.some(
+    (member) =>
+      names.includes(member.name) &&
+      blocksWrites(code, member) &&
+      !SECONDARY_REASONS.includes(getOutageReason(member) ?? ''),
+  );
+}
+
+/** Makes a finding that blocks writes critical, and removes the remedies for the server's other refusals. */
+export function applyOutageReason<Finding extends ReportedFinding>(
+  finding: Finding,
+  member: EvaluatedMember,
+): Finding {
+  if (!blocksWrites(finding.code, member)) return finding;
+  const reason = getOutageReason(member) ?? '';
+  const others = Object.hasOwn(SYSTEM_OUTAGE_REMEDIES, reason)
+    ? Object.entries(SYSTEM_OUTAGE_REMEDIES).filter(([name]) => name !== reason)
+    : [];
+  const remedy = others.reduce(
+    (text, [, other]) => text.replace(fillInRemedy(other), ''),
+    finding.remedy,
+  );
+  return { ...finding, severity: 'critical', remedy: remedy.replace(/ {2,}/g, ' ').trim() };
+}
+
+/** Applies the condition of QuorumLost: a sidecar reports the loss, and none is steadily in a quorum. */
+export function isQuorumLossReported(members: readonly EvaluatedMember[]): boolean {
+  return (
+    members.some(({ sidecarState }) => sidecarState?.lost) &&
+    members.every(({ probe, sidecarState }) => probe?.inQuorum !== true || sidecarState?.lost)
+  );
+}
+
+/** Reports the outages that no current finding shows. A recurring failure can pause while `diagnose` runs. */
+export function findUnseenOutages({ members, hasQuorum }: AnalysisContext): DiagnosedProblem[] {
+  const isShown = (member: EvaluatedMember): boolean =>
+    [...(member.report?.findings ?? []), ...(member.sidecarFindings ?? [])].some(({ code }) =>
+      blocksWrites(code, member),
+    );
+  const outages = listOutageReasons(members).flatMap((reason) => {
+    const reporting = members.filter((member) => getOutageReason(member) === reason);
+    const known = OUTAGE_REASONS.find((one) => one === reason);
+    const clause = known === undefined ? 'writes fail' : OUTAGE_REASON_DESCRIPTIONS[known];
+    return reporting.some(isShown) ? [] : describeOutage(reason, clause, reporting);
+  });
+  if (!hasQuorum || !isQuorumLossReported(members)) return outages;
+  const reporting = members.filter(({ sidecarState }) => sidecarState?.lost);
+  return [
+    ...outages,
+    describeOutage('no-majority', 'the members keep losing their quorum', reporting),
+  ];
+}
+
+function describeOutage(
+  reason: string,
+  clause: string,
+  reporting: readonly EvaluatedMember[],
+): DiagnosedProblem {
+  const names = reporting.map(({ name }) => name);
+  return createDiagnosedProblem({
+    code: 'reported-outage',
+    certainty: 'suspected',
+    members: names,
+    headline: `a sidecar reports that ${clause}`,
+    summary: `The quorum-probe sidecar of ${joinWithAnd(names)} reports that ${clause}.`,
+    cause:
+      'The failure comes and goes, or it has just ended. The sidecar watches continuously, whereas diagnose sees only a few seconds.',
+    remedy: formatRemedy('reported-outage', { REASON: reason }),
+    evidence: names.map((name) => `${name}: the sidecar reports the outage ${reason}`),
+  });
+}
+
+function hasServerStatus({ report, server, probe, sidecarState }: EvaluatedMember): boolean {
+  const states = [(server ?? report?.asked.server)?.state, sidecarState?.serverState];
+  return (
+    probe?.evidence === 'server' ||
+    probe?.fault !== undefined ||
+    states.some((state) => state !== undefined && state !== 'unknown' && state !== 'unauthorized')
+  );
+}
+
+/** Says so if neither `diagnose` nor a sidecar has the status of a server that may take the writes. */
+export function describeUncheckedWrites(members: readonly EvaluatedMember[]): string[] {
+  const running = members.filter((member) => !isMemberDown(member));
+  const unchecked = running.filter((member) => !hasServerStatus(member));
+  const isPrimaryChecked = running.some(
+    (member) => hasServerStatus(member) && (member.report?.quorum.primary ?? member.probe?.primary),
+  );
+  if (unchecked.length === 0 || isPrimaryChecked) return [];
+  const subject =
+    unchecked.length === running.length
+      ? 'the servers'
+      : joinWithAnd(unchecked.map(({ name }) => name));
+  return [`writes were not checked, because the status of ${subject} was not read`];
+}
