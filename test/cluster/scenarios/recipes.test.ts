@@ -1,10 +1,12 @@
 // Adds, checks and removes the sidecar with the recipes that need no CLI, while a client writes.
+
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseAllDocuments } from 'yaml';
 import { deployFolder } from '../../deploy/render.ts';
 import { eventually } from '../../support/eventually.ts';
+import { runGuideDrill } from '../drills/guide-drill.ts';
 import { clusterCase } from '../harness/case.ts';
 import { queryProbe } from '../harness/ensemble.ts';
 import { IMAGES } from '../harness/images.ts';
@@ -34,7 +36,7 @@ async function expectGatedEnsemble(user: GuideReader): Promise<void> {
   );
 }
 
-clusterCase('quick', "the guide's commands for kustomize work as printed", () =>
+clusterCase('quick', "the guide's commands for kustomize and its drill work as printed", () =>
   withLedger('kustomize', MEMBERS, async ({ api, namespace, ledger }) => {
     const user = await openGuide(namespace);
     user.write('statefulset.yaml', await renderZooKeeper());
@@ -56,6 +58,7 @@ clusterCase('quick', "the guide's commands for kustomize work as printed", () =>
         return status === 200 && /<html.*3 of 3 voters in quorum/s.test(body) ? true : null;
       },
     });
+    await runGuideDrill({ api, namespace, ledger });
     await user.follow('Remove the sidecar with kustomize', RECIPES);
     await expectNoSidecar(user);
     return (await ledger.verify(MEMBERS)).summary;

@@ -1,0 +1,84 @@
+// Prometheus and Alertmanager run in the node's network namespace, from which they reach the pods.
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { buildRuleFile } from '../../../deploy/generate/prometheus/rules.ts';
+import { DEFAULT_SETTINGS } from '../../../deploy/generate/prometheus/settings.ts';
+import { startAlertmanager } from '../../support/alertmanager.ts';
+import { eventually } from '../../support/eventually.ts';
+import { startPrometheus } from '../../support/prometheus.ts';
+import { maintainTargetFile } from '../../support/target-file.ts';
+import type { Deployment } from '../acceptance/deployment.ts';
+import { NAME } from '../acceptance/servers.ts';
+
+const TIMEOUT_MS = 240_000;
+/** This time replaces the rules' `interval` and `keep_firing_for` and the route's `group_wait`, which would double the length of a drill. */
+const SHORT_WAIT = '5s';
+
+export interface Pager {
+  /** Waits until the pager receives this alert, and returns its description. */
+  waitForPage(alert: string): Promise<string>;
+  /** Waits until Alertmanager has no critical alert. */
+  waitUntilResolved(): Promise<unknown>;
+  stop(): Promise<void>;
+}
+
+export async function startPager({ namespace, servers, shell, pods }: Deployment): Promise<Pager> {
+  const targetsFile = join(shell.folder, 'targets.json');
+  const stopDiscovery = maintainTargetFile(targetsFile, () =>
+    [...servers.addresses].map(([pod, address]) => ({
+      targets: [`${address}:4888`],
+      labels: { namespace, ensemble: NAME, pod },
+    })),
+  );
+  const alertmanager = await startAlertmanager(SHORT_WAIT);
+  const groups = buildRuleFile(DEFAULT_SETTINGS).groups.map((group) => ({
+    ...group,
+    interval: SHORT_WAIT,
+    rules: group.rules.map((rule) =>
+      'keep_firing_for' in rule ? { ...rule, keep_firing_for: SHORT_WAIT } : rule,
+    ),
+  }));
+  const prometheus = await startPrometheus({
+    rules: { groups },
+    global: { scrape_interval: '5s', evaluation_interval: '5s' },
+    scrape_configs: [
+      { job_name: DEFAULT_SETTINGS.job, file_sd_configs: [{ files: [targetsFile] }] },
+    ],
+    alerting: { alertmanagers: [{ static_configs: [{ targets: [alertmanager.address] }] }] },
+  });
+  await prometheus.until(
+    'quorum_probe_in_quorum == 1',
+    TIMEOUT_MS,
+    ({ length }) => length === pods.length,
+  );
+  return {
+    waitForPage: (alert) =>
+      eventually({
+        what: `the pager receives ${alert}`,
+        withinMs: TIMEOUT_MS,
+        check: () =>
+          alertmanager.notifications
+            .flatMap(({ receiver, alerts }) => (receiver === 'pages' ? alerts : []))
+            .find(({ labels }) => labels['alertname'] === alert)?.annotations['description'] ??
+          null,
+      }),
+    waitUntilResolved: () =>
+      eventually({
+        what: 'every page has resolved',
+        withinMs: TIMEOUT_MS,
+        pollMs: 1_000,
+        async check() {
+          const response = await fetch(
+            `http://${alertmanager.address}/api/v2/alerts?filter=severity=critical`,
+          );
+          assert.deepEqual(await response.json(), []);
+          return true;
+        },
+      }),
+    async stop() {
+      stopDiscovery();
+      await prometheus.stop();
+      await alertmanager.stop();
+    },
+  };
+}

@@ -1,0 +1,3 @@
+import { declareDrills } from '../drills/drill.ts';
+
+declareDrills('upgraded');
