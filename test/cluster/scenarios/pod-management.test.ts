@@ -71,7 +71,7 @@ clusterCase(
     const parallel = await recover();
 
     await install('Parallel', PREPARE_MOVE);
-    await shell.run('quorum-probe rollout statefulset/zookeeper');
+    await shell.run('quorum-probe rollout statefulset/zookeeper --yes');
     const listPodUids = () => shell.run("kubectl get pods -o 'jsonpath={.items[*].metadata.uid}'");
     const uids = await listPodUids();
     await shell.run('kubectl delete statefulset zookeeper --cascade=orphan');
