@@ -1,3 +1,5 @@
+import { limitConcurrency } from '../../src/util/concurrency.ts';
+
 /** Runs the items in their order, at most `atOnce` at a time, and returns the result of each. */
 export async function runInLanes<Result>(
   items: readonly string[],
@@ -7,11 +9,8 @@ export async function runInLanes<Result>(
   // Without a lane, no test would run and none would fail.
   if (!Number.isInteger(atOnce) || atOnce < 1)
     throw new Error(`--at-once is ${atOnce}: set it to a whole number of at least 1`);
-  const waiting = items.values();
+  const schedule = limitConcurrency(atOnce);
   const results = new Map<string, Result>();
-  const runLane = async (): Promise<void> => {
-    for (const item of waiting) results.set(item, await run(item));
-  };
-  await Promise.all(Array.from({ length: atOnce }, runLane));
+  await Promise.all(items.map((item) => schedule(async () => results.set(item, await run(item)))));
   return results;
 }

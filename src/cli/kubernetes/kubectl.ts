@@ -1,6 +1,7 @@
 import { type ChildProcess, type ChildProcessByStdio, execFile, spawn } from 'node:child_process';
 import type { Readable } from 'node:stream';
 import { createBoundedBuffer } from '../../collectors/bounded.ts';
+import { limitConcurrency } from '../../util/concurrency.ts';
 import { sanitizeLine } from '../../util/terminal.ts';
 import { parseObjectList } from './objects.ts';
 
@@ -160,22 +161,6 @@ function killProcess(child: ChildProcess): void {
   child.kill('SIGKILL');
   child.stdout?.destroy();
   child.stderr?.destroy();
-}
-
-/** Returns a scheduler that runs a limited number of tasks at a time and queues the others. */
-function limitConcurrency(concurrency: number): <T>(work: () => Promise<T>) => Promise<T> {
-  let running = 0;
-  const waiting: (() => void)[] = [];
-  return async (work) => {
-    if (running >= concurrency) await new Promise<void>((resolve) => waiting.push(resolve));
-    running += 1;
-    try {
-      return await work();
-    } finally {
-      running -= 1;
-      waiting.shift()?.();
-    }
-  };
 }
 
 function runProcess(

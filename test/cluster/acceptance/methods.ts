@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { loadavg } from 'node:os';
 import { formatSeconds } from '../harness/case.ts';
 import { waitForReports } from '../harness/ensemble.ts';
+import { listEvictedPods } from '../harness/evictions.ts';
 import { IMAGES } from '../harness/images.ts';
 import { GUIDE } from '../harness/install-guide.ts';
 import { readCommandBlocks } from '../harness/manual.ts';
@@ -84,7 +85,10 @@ export async function restartAsPrinted(deployment: Deployment): Promise<string> 
   );
   assert.equal(lost, 0, summary);
   assert.equal(outcome.code, 0, outcome.output);
-  assert.deepEqual(outcome.output.match(/(?<=Evicted )\S+/g)?.sort(), deployment.pods);
+  assert.deepEqual(
+    listEvictedPods(outcome.output).sort((a, b) => a.localeCompare(b)),
+    deployment.pods,
+  );
   return summary;
 }
 

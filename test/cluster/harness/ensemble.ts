@@ -1,9 +1,11 @@
 import type { Report } from '../../../src/model/report.ts';
 import { eventually } from '../../support/eventually.ts';
-import { type Api, runKubectl } from './kubernetes.ts';
+import { type Api, startApi } from './kubernetes.ts';
 
 /** The port that every probe answers on. */
 const PROBE_PORT = 4888;
+/** A busy API server is slow, and most callers do not retry. */
+const API_SERVER_TIMEOUT_MS = 60_000;
 
 /** The pods of one StatefulSet, each with a probe. */
 export interface Ensemble {
@@ -76,13 +78,13 @@ export interface ContainerStatus {
   readonly lastState?: { readonly terminated?: { readonly exitCode: number } };
 }
 
-export async function getPod(namespace: string, pod: string): Promise<Pod> {
-  return JSON.parse(await runKubectl(namespace, ['get', 'pod', pod, '--output=json']));
-}
-
 /** Reads a pod without starting kubectl, which would keep a core busy in a polling loop. */
-async function fetchPod({ api, namespace }: Ensemble, pod: string): Promise<Pod> {
-  const { status, body } = await api.get(`/api/v1/namespaces/${namespace}/pods/${pod}`);
+export async function getPod(namespace: string, pod: string): Promise<Pod> {
+  const api = await startApi();
+  const { status, body } = await api.get(
+    `/api/v1/namespaces/${namespace}/pods/${pod}`,
+    API_SERVER_TIMEOUT_MS,
+  );
   if (status !== 200) throw new Error(`cannot read ${pod}: ${body.slice(0, 200)}`);
   return JSON.parse(body);
 }
@@ -113,7 +115,7 @@ export async function waitUntilHealthy(
       const states = await Promise.all(
         pods.map(async (name) => {
           const [pod, report] = await Promise.all([
-            fetchPod(ensemble, name),
+            getPod(namespace, name),
             fetchReport(ensemble, name),
           ]);
           return { name, pod, report };

@@ -27,7 +27,7 @@ export interface ApiResponse {
 
 /** A client for the API server. It uses `kubectl proxy`, which handles authentication. */
 export interface Api {
-  get(path: string): Promise<ApiResponse>;
+  get(path: string, timeoutMs?: number): Promise<ApiResponse>;
   post(path: string, body: unknown): Promise<ApiResponse>;
   /**
    * Calls the listener for each watch event, and reconnects until the returned function is called.
@@ -38,8 +38,15 @@ export interface Api {
 const TIMEOUT_MS = 5000;
 const WATCH_PAUSE_MS = 200;
 
-/** Starts `kubectl proxy` for the duration of the test file. */
-export async function startApi(): Promise<Api> {
+let sharedApi: Promise<Api> | undefined;
+
+/** Starts `kubectl proxy` for the duration of the test file, unless it is running. */
+export function startApi(): Promise<Api> {
+  sharedApi ??= startProxy();
+  return sharedApi;
+}
+
+async function startProxy(): Promise<Api> {
   const proxy = spawn('kubectl', ['proxy', '--port=0'], { stdio: ['ignore', 'pipe', 'ignore'] });
   const ending = new AbortController();
   registerCleanup(async () => {
@@ -55,8 +62,8 @@ export async function startApi(): Promise<Api> {
 
 function createApi(server: string, ending: AbortSignal): Api {
   return {
-    async get(path) {
-      const response = await fetch(server + path, { signal: AbortSignal.timeout(TIMEOUT_MS) });
+    async get(path, timeoutMs = TIMEOUT_MS) {
+      const response = await fetch(server + path, { signal: AbortSignal.timeout(timeoutMs) });
       return { status: response.status, body: await response.text() };
     },
     async post(path, body) {

@@ -8,6 +8,7 @@ import { createInterface } from 'node:readline';
 import { buildProgram } from '../../support/built-program.ts';
 import { run } from '../../support/programs.ts';
 import { registerCleanup } from './cleanup.ts';
+import { listEvictedPods } from './evictions.ts';
 import { IMAGES } from './images.ts';
 import { type Api, runKubectl, startApi } from './kubernetes.ts';
 import { type Ledger, startLedger } from './ledger.ts';
@@ -128,7 +129,7 @@ export async function runRollout(
     });
   }
   const [code] = await once(child, 'close');
-  const evicted = lines.flatMap((line) => /Evicted (\S+)/.exec(line)?.[1] ?? []);
+  const evicted = lines.flatMap(listEvictedPods);
   return { code, output: lines.join('\n'), evicted };
 }
 

@@ -21,9 +21,15 @@ const METHODS = [
     name: 'printed-command',
     title: 'the command that rollout prints loses no write',
     run: installWithPrintedCommands,
+    needsPrintedFailover: true,
   },
-  { name: 'restart', title: "the manual's restart loses no write", run: restartAsPrinted },
-] as const;
+  {
+    name: 'restart',
+    title: "the manual's restart loses no write",
+    run: restartAsPrinted,
+    needsPrintedFailover: true,
+  },
+];
 
 /** Returns the items that an environment variable lists, or all of them if it is not set. */
 function select<Item extends { readonly name: string }>(
@@ -48,8 +54,11 @@ for (const setup of select(SETUPS, 'QUORUM_CLUSTER_SETUPS')) {
       if (namespace !== undefined) await dropNamespace(namespace);
     });
 
-    for (const { name, title, run } of select(METHODS, 'QUORUM_CLUSTER_METHODS')) {
-      if ((name === 'printed-command' || name === 'restart') && !setup.printsFailover) continue;
+    for (const { name, title, run, needsPrintedFailover } of select(
+      METHODS,
+      'QUORUM_CLUSTER_METHODS',
+    )) {
+      if (needsPrintedFailover && !setup.printsFailover) continue;
       const isQuick = setup.name === 'redis-cluster-in-memory' && name === 'failover';
       clusterCase(isQuick ? 'quick' : 'whole', `${setup.name}: ${title}`, async () => {
         namespace ??= await makeNamespace(setup.name, 'privileged');

@@ -9,6 +9,7 @@ import {
 import { eventually } from '../../support/eventually.ts';
 import { clusterCase } from '../harness/case.ts';
 import { diagnose, START_MS, waitForHealthyDiagnosis, ZOOKEEPER } from '../harness/diagnosing.ts';
+import { listEvictedPods } from '../harness/evictions.ts';
 import { IMAGES } from '../harness/images.ts';
 import { makeNamespace } from '../harness/namespace.ts';
 import { apply } from '../harness/overlay.ts';
@@ -66,7 +67,7 @@ clusterCase(
       });
     const countEvictions = () => lines.filter((line) => line.includes('Evicted ')).length;
     await waitForLine(/Evicted .*1 of 3/);
-    const [, first] = /Evicted (\S+)/.exec(lines.join('\n')) ?? [];
+    const [first] = lines.flatMap(listEvictedPods);
     try {
       await eventually({
         what: `${first} has been created again`,

@@ -5,6 +5,7 @@ import { eventually } from '../../support/eventually.ts';
 import { clusterCase } from '../harness/case.ts';
 import { registerCleanup } from '../harness/cleanup.ts';
 import { fetchReport, queryProbe } from '../harness/ensemble.ts';
+import { listEvictedPods } from '../harness/evictions.ts';
 import { IMAGES } from '../harness/images.ts';
 import {
   expectNoSidecar,
@@ -57,7 +58,7 @@ function readField(user: GuideReader, object: string, path: string): Promise<str
 async function followWithRollout(user: GuideReader, heading: string): Promise<void> {
   const output = await user.follow(heading);
   console.log(output);
-  assert.deepEqual(new Set(output.match(/(?<=Evicted )\S+/g)), new Set(listPodNames(MEMBERS)));
+  assert.deepEqual(new Set(listEvictedPods(output)), new Set(listPodNames(MEMBERS)));
   const revision = await readField(user, 'sts/zookeeper', '.status.updateRevision');
   const revisions = await listPodFields(user, '.metadata.labels.controller-revision-hash');
   assert.deepEqual(new Set(revisions.split(' ')), new Set([revision]));
@@ -87,7 +88,10 @@ async function followPolicySection(
   const generations = await readGenerations();
   const output = await user.follow(heading);
   console.log(output);
-  assert.deepEqual(output.match(/(?<=Evicted )\S+/g)?.sort(), listPodNames(members));
+  assert.deepEqual(
+    listEvictedPods(output).sort((a, b) => a.localeCompare(b)),
+    listPodNames(members),
+  );
   for (const pod of listPodNames(members)) assert.ok(output.includes(`${pod} ${outcome}`), pod);
   assert.equal(await readGenerations(), generations);
 }

@@ -16,6 +16,7 @@ import {
   queryProbe,
   waitForReports,
 } from '../harness/ensemble.ts';
+import { listEvictedPods } from '../harness/evictions.ts';
 import { startFaultInjector } from '../harness/fault-injector.ts';
 import { IMAGES } from '../harness/images.ts';
 import { startApi } from '../harness/kubernetes.ts';
@@ -117,7 +118,7 @@ async function runPrintedCommands({ shell }: Story, lines: readonly string[]): P
     assert.equal(code, 0, output);
     printed += output;
   }
-  const evicted: string[] = printed.match(/(?<=Evicted )\S+/g) ?? [];
+  const evicted: string[] = listEvictedPods(printed);
   assert.deepEqual(
     evicted.sort((one, other) => one.localeCompare(other)),
     PODS,
