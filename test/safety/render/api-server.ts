@@ -18,6 +18,7 @@ import {
   RESTARTED_AT_ANNOTATION,
   renderConfigMaps,
   renderDisruptionBudget,
+  renderHeadlessService,
   renderPod,
   renderStatefulSet,
   type SetMetadata,
@@ -77,6 +78,7 @@ export function createApiServer(world: World, policy: ClusterPolicy): ApiServer 
   function listObjects(kind: string): readonly { readonly metadata: { readonly name: string } }[] {
     if (/^statefulsets?$/.test(kind)) return [renderStatefulSet(world, metadata)];
     if (/^configmaps?$/.test(kind)) return renderConfigMaps(world);
+    if (/^services?$/.test(kind)) return [renderHeadlessService()];
     if (/^pods?$/.test(kind))
       return listLocalMembers(world).flatMap((one) =>
         one.pod ? renderPod(world, one, one.pod) : [],

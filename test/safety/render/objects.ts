@@ -199,6 +199,14 @@ export function formatZooKeeperConfig(world: World, { defect, list }: Revision):
   ].join('\n');
 }
 
+export function renderHeadlessService() {
+  return {
+    kind: 'Service',
+    metadata: { name: SET_NAME, namespace: NAMESPACE },
+    spec: { clusterIP: 'None', publishNotReadyAddresses: true, selector: LABELS },
+  };
+}
+
 export function renderDisruptionBudget(world: World, maxUnavailable: number) {
   const members = listLocalMembers(world);
   const currentHealthy = members.filter(isPodReady).length;
