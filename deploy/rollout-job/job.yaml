@@ -6,8 +6,9 @@
 # With Helm or a Flux HelmRelease, put this file into the chart's templates, or into a value such as
 # Bitnami's extraDeploy. The Job runs after each upgrade and rollback.
 # - Set the timeout of Helm or of the HelmRelease as the comment on the Job's arguments says.
-# - Helm runs the hooks of the revision to which it rolls back. If that revision has no Job yet, run
-#   rollout yourself.
+# - Deploy OnDelete and this file in a revision of their own, before any change of the pod template.
+#   A rollback to an earlier revision restores RollingUpdate and removes the Job's ServiceAccount, so
+#   Kubernetes would replace the changed pods without a quorum check.
 # - --atomic, which Helm 4 calls --rollback-on-failure, replaces the failed Job and its log at once.
 #   With the Helm CLI 3.18 or newer, the annotation `helm.sh/hook-output-log-policy: hook-failed`
 #   prints the log first. Never add it for a Flux HelmRelease, because a failed Job then crashes
@@ -67,10 +68,16 @@ rules:
   - apiGroups: [policy]
     resources: [poddisruptionbudgets]
     verbs: [list]
-  # In Istio's ambient mode, only the policies show whether a replaced member can reconnect.
-  # Add this rule there. It is optional, because Kubernetes lets you grant only permissions that you have.
+  # The Services and the policies show whether a replaced member can reconnect.
+  - apiGroups: [""]
+    resources: [services]
+    verbs: [list]
+  - apiGroups: [discovery.k8s.io]
+    resources: [endpointslices]
+    verbs: [list]
+  # Add this rule in Istio. It is optional, because Kubernetes lets you grant only permissions that you have.
   # - apiGroups: [security.istio.io]
-  #   resources: [authorizationpolicies]
+  #   resources: [authorizationpolicies, peerauthentications]
   #   verbs: [list]
   - apiGroups: [networking.k8s.io]
     resources: [networkpolicies]

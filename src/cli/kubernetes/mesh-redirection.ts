@@ -1,6 +1,7 @@
 /** Reads from a pod how Istio redirects its traffic. */
 import { bypassesProxyOutbound } from '../../collectors/envoy/outbound-redirection.ts';
 import type { PodObject } from './objects.ts';
+import { listLongRunningContainers } from './pods.ts';
 
 export const AMBIENT_REDIRECTION_ANNOTATION = 'ambient.istio.io/redirection';
 export const DATAPLANE_MODE_LABEL = 'istio.io/dataplane-mode';
@@ -19,6 +20,10 @@ export function isAmbientPod(
   if (redirection === 'disabled' || annotations?.['sidecar.istio.io/status'] || spec.hostNetwork)
     return false;
   return (labels?.[DATAPLANE_MODE_LABEL] ?? namespaceLabels?.[DATAPLANE_MODE_LABEL]) === 'ambient';
+}
+
+export function hasIstioProxy(pod: Pick<PodObject, 'spec'>): boolean {
+  return listLongRunningContainers(pod).some(({ name }) => name === 'istio-proxy');
 }
 
 /** The flags of `istio-iptables`, and the annotations that have the same meaning. */

@@ -73,6 +73,7 @@ const podSpec = z.looseObject({
   nodeName: text,
   schedulerName: text,
   dnsPolicy: text,
+  dnsConfig: maybe(z.looseObject({ searches: list(z.string()) })),
   hostNetwork: flag,
   securityContext: runAs,
   terminationGracePeriodSeconds: number,
@@ -296,10 +297,17 @@ export function parseObjectList(json: Buffer): readonly unknown[] | null {
   return value === null ? null : (listOfAny.safeParse(value).data?.items ?? [value]);
 }
 
+const mutualTls = maybe(z.looseObject({ mode: text }));
 const peerAuthentication = z.looseObject({
   kind: z.literal('PeerAuthentication'),
   metadata: metadataSchema,
-  spec: maybe(z.looseObject({ selector, mtls: maybe(z.looseObject({ mode: text })) })),
+  spec: maybe(
+    z.looseObject({
+      selector,
+      mtls: mutualTls,
+      portLevelMtls: maybe(z.record(z.string(), mutualTls)),
+    }),
+  ),
 });
 export type PeerAuthenticationObject = z.infer<typeof peerAuthentication>;
 

@@ -82,8 +82,8 @@ export async function checkIfPodMayStop(
 }
 
 /**
- * Finds what a rollout tolerates, because its new template may be the remedy and it stops at the first
- * pod that does not rejoin. A drain does neither.
+ * Finds what a rollout tolerates, such as an obstacle for a member that is already out, because its new
+ * template may be the remedy and it stops at the first pod that does not rejoin. A drain does neither.
  */
 function findDoubt({ rejoinRisks, pods }: RolloutState, options: RolloutOptions): string | null {
   // Earlier releases offered `quorum-at-risk` for each of these causes.

@@ -88,8 +88,10 @@ export function describeRolloutMembers(
           facts.requirements.rejoinsWithoutVote && !member.isVoter && !nonVoters.includes(name),
         standalone: collection.pods.length > 1 ? detectStandalone(diagnosed, inspection) : null,
         usesUnknownPorts: votesWithClosedPort || onUnknownPorts.includes(name),
+        // Only the leader's listeners show its port, but every restarted member would dial the new one.
         hasOtherPeerPorts: parsed.portDifferences.some(
-          ({ pod, configured }) => pod === name && isPeerPort(configured),
+          ({ pod, configured }) =>
+            (pod === name || configured.listens === 'leader') && isPeerPort(configured),
         ),
       },
     ];

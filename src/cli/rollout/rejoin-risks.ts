@@ -5,11 +5,20 @@
 
 import { hasTrait } from '../../model/findings.ts';
 import type { RolloutRisk } from '../../model/rollout-risks.ts';
+import { readDeclaredVoters } from '../../profiles/from-settings.ts';
+import { isWarningOrCritical } from '../inspection/analyze/ranking.ts';
 import type { DiagnosedProblem } from '../inspection/analyze/schema.ts';
 import type { EnsembleInspectionResult } from '../inspection/inspect.ts';
 import { isUnchangedSince } from '../kubernetes/last-change.ts';
+import { hasIstioProxy } from '../kubernetes/mesh-redirection.ts';
 import type { PodObject } from '../kubernetes/objects.ts';
-import { listConfigMapNames, summarizeContainer } from '../kubernetes/pods.ts';
+import {
+  isQuorumProbeContainer,
+  listConfigMapNames,
+  summarizeContainer,
+} from '../kubernetes/pods.ts';
+import { readServerSettings } from '../kubernetes/server-settings.ts';
+import { isPodOutdated } from '../kubernetes/stateful-set.ts';
 
 export interface RejoinRisk {
   readonly cause: DiagnosedProblem;
@@ -26,7 +35,7 @@ interface Rule {
   readonly mayBeRepaired?: (inspection: EnsembleInspectionResult) => boolean;
 }
 
-/** A cause without a rule only warns. For example, a mesh can exempt ports from strict mutual TLS in many ways. */
+/** A cause without a rule only warns. */
 const RULES: ReadonlyMap<string, Rule> = new Map<string, Rule>([
   [
     'policy-blocks-peers',
@@ -45,6 +54,7 @@ const RULES: ReadonlyMap<string, Rule> = new Map<string, Rule>([
   ['service-missing', { risk: 'rejoin-at-risk', isCertain: needsHeadlessService }],
   ['service-without-member', { risk: 'rejoin-at-risk', isCertain: needsHeadlessService }],
   ['names-of-no-pod', { risk: 'rejoin-at-risk', isCertain: listsUnusableHost }],
+  ['strict-mtls-without-sidecar', { risk: 'rejoin-at-risk', isCertain: staysOutsideMesh }],
 ]);
 
 export function listRejoinRisks(inspection: EnsembleInspectionResult): RejoinRisk[] {
@@ -67,35 +77,81 @@ function opensPeerPorts({ collection }: EnsembleInspectionResult): boolean {
   return collection.networkPolicies?.peers?.isRepairedByUpdate === true;
 }
 
-/** A member list can name each member by an address or by a Service of its own. */
-function needsHeadlessService({ collection, located }: EnsembleInspectionResult): boolean {
+/** If the newest pod has got a proxy from the current template, replacing the older ones is the remedy. */
+function staysOutsideMesh(
+  { located: { pods, set } }: EnsembleInspectionResult,
+  cause: DiagnosedProblem,
+): boolean {
+  const readCreatedMs = ({ metadata }: PodObject): number =>
+    Date.parse(metadata.creationTimestamp ?? '');
+  const outside = pods.filter((pod) => !hasIstioProxy(pod));
+  const showsInjection = (pod: PodObject): boolean =>
+    set !== null &&
+    !isPodOutdated(pod, set) &&
+    outside.every(
+      (other) => isPodOutdated(other, set) || readCreatedMs(other) < readCreatedMs(pod),
+    );
+  return isWarningOrCritical(cause) && !pods.filter(hasIstioProxy).some(showsInjection);
+}
+
+/** Lists the hosts in the member list of a pod that starts now. The result is empty if that list is unknown. */
+function listNextHosts({ located, collection, parsed }: EnsembleInspectionResult): string[] {
+  if (located.pendingTemplate === undefined)
+    return collection.pods
+      .flatMap(({ configuredMembers }) => configuredMembers ?? [])
+      .flatMap(({ hosts }) => hosts);
+  const { spec, configMaps } = located.pendingTemplate;
+  const settings = readServerSettings(spec.containers, configMaps, configMaps).flat();
+  const { listed, isComplete } = readDeclaredVoters(parsed.settings.profile.name, settings);
+  return isComplete ? listed.flatMap(({ host, otherHosts }) => [host, ...otherHosts]) : [];
+}
+
+function listHostsInUse({ collection }: EnsembleInspectionResult): string[] {
+  return collection.pods
+    .flatMap(({ server }) => server?.status.members ?? [])
+    .flatMap(({ hosts }) => hosts);
+}
+
+/** The members can know each other by their addresses, or by a Service for each of them. */
+function needsHeadlessService(inspection: EnsembleInspectionResult): boolean {
+  const { set, names, pods, configMaps } = inspection.located;
+  const serviceName = set?.spec.serviceName;
   const isPodName = (host: string): boolean => {
     const [name = '', service] = host.split('.');
-    const { serviceName } = located.set?.spec ?? {};
-    return service === undefined ? located.names.includes(name) : service === serviceName;
+    return service === undefined ? names.includes(name) : service === serviceName;
   };
-  return collection.pods.some(
-    ({ configuredMembers }) =>
-      configuredMembers?.some(({ hosts }) => hosts.some(isPodName)) ?? true,
-  );
+  const configured = listNextHosts(inspection);
+  if (configured.length > 0) return configured.some(isPodName);
+  const inUse = listHostsInUse(inspection);
+  // A server that reports addresses may still have got them from a seed list or a start script.
+  const isMentioned = readServerSettings(
+    pods.flatMap(({ spec }) => spec.containers.filter((one) => !isQuorumProbeContainer(one))),
+    configMaps,
+    configMaps,
+  )
+    .flat()
+    .some(({ value }) => value.split(/[\s,.:="']+/).some((label) => label === serviceName));
+  return inUse.length === 0 || inUse.some(isPodName) || isMentioned;
 }
 
 /**
  * The cause comes from a search of all text in the pods and their ConfigMaps, which also finds comments
  * and unused files. A name that the serving members use resolves, for example through a search domain.
+ * A surplus name counts as a failed voter, but keeps no other member out.
  */
 function listsUnusableHost(
-  { collection: { pods } }: EnsembleInspectionResult,
+  inspection: EnsembleInspectionResult,
   { evidence }: DiagnosedProblem,
 ): boolean {
+  const { pods } = inspection.collection;
   const inUse = pods.every(({ server }) => server?.status.state === 'serving')
-    ? pods.flatMap(({ server }) => server?.status.members ?? []).flatMap(({ hosts }) => hosts)
+    ? listHostsInUse(inspection)
     : [];
-  return pods
-    .flatMap(({ configuredMembers }) => configuredMembers ?? [])
-    .flatMap(({ hosts }) => hosts)
+  const hosts = [...new Set(listNextHosts(inspection))];
+  const unusable = hosts
     .filter((host) => !inUse.includes(host))
-    .some((host) => evidence.some((row) => row.includes(`: ${host.replace(/\.$/, '')}: `)));
+    .filter((host) => evidence.some((row) => row.includes(`: ${host.replace(/\.$/, '')}: `)));
+  return unusable.length > 0 && hosts.length - unusable.length < pods.length;
 }
 
 /** A server that has started with today's settings and uses other ports takes its ports from elsewhere. */
@@ -115,6 +171,7 @@ function mayPortsChange({ located, parsed }: EnsembleInspectionResult): boolean 
 function includesSettings(pod: PodObject['spec'], template: PodObject['spec']): boolean {
   const listSettings = (spec: PodObject['spec']): string[] => [
     ...listConfigMapNames({ spec }),
+    ...listReferences(spec).map((reference) => JSON.stringify(reference)),
     ...spec.containers
       .map(summarizeContainer)
       .flatMap(({ name, image, text, ports }) =>
@@ -123,4 +180,16 @@ function includesSettings(pod: PodObject['spec'], template: PodObject['spec']): 
   ];
   const present = new Set(listSettings(pod));
   return listSettings(template).every((setting) => present.has(setting));
+}
+
+/** Lists the fields that decide which keys and files the containers see, and where. */
+function listReferences({ containers, initContainers, volumes }: PodObject['spec']): unknown[] {
+  return [
+    ...(volumes ?? []).filter(({ configMap, projected }) => configMap ?? projected),
+    ...[...containers, ...(initContainers ?? [])].flatMap(({ name, env, envFrom, volumeMounts }) =>
+      [env, envFrom, volumeMounts].flatMap((entries) =>
+        (entries ?? []).map((entry) => [name, entry]),
+      ),
+    ),
+  ];
 }

@@ -67,21 +67,180 @@ test('a wrong host name keeps a member from stopping only if it is in the member
   await assertOnlyWarns('names-of-no-pod', stray, MAY_STOP);
 });
 
-test('strict mutual TLS only warns if the member without a proxy is in the quorum', async () => {
-  const containers = [...SPEC.containers, { name: 'istio-proxy', image: 'proxyv2' }];
-  const listMembers = () =>
+async function assertBothCommands(expected: string, scenario: Partial<RolloutScenario>) {
+  for (const args of [[], [MAY_STOP]]) {
+    const { outcome, evicted, text } = await run(admit(PLAIN), scenario, ...args);
+    assert.equal(outcome, expected, text);
+    if (expected !== 'complete') assert.deepEqual(evicted, []);
+  }
+}
+
+test('rollout evicts nothing without the headless Service, and says if it cannot list Services', async () => {
+  await assertBothCommands('rejoin-at-risk', { objects: { services: [] } });
+  const { outcome, text } = await run(admit(PLAIN), {
+    objects: { services: 'Error from server (Forbidden): forbidden' },
+  });
+  assert.equal(outcome, 'complete');
+  assert.match(text, /Not checked: .*services cannot be listed/);
+});
+
+test("a Service with a pod's name makes that name valid", async () => {
+  const own = [0, 1, 2].map((at) => ({
+    ...createService(),
+    metadata: { name: `zookeeper-${at}` },
+  }));
+  await assertBothCommands('complete', {
+    ...configure(formatServers((at) => `zookeeper-${at}`)),
+    objects: { services: [createService(), ...own] },
+  });
+});
+
+const MESHED = { containers: [...SPEC.containers, { name: 'istio-proxy', image: 'proxyv2' }] };
+const MEMBERS = { matchLabels: { app: 'zookeeper' } };
+const PERMISSIVE = { mode: 'PERMISSIVE' };
+
+function authenticate(namespace: string, spec: object = { mtls: { mode: 'STRICT' } }) {
+  return { kind: 'PeerAuthentication', metadata: { name: 'default', namespace }, spec };
+}
+
+for (const [title, expected, peerauthentications, excluded] of [
+  ['of the namespace', 'rejoin-at-risk', [authenticate('zk')], ''],
+  ['of the mesh', 'rejoin-at-risk', [authenticate('istio-system')], ''],
+  ['of another namespace', 'complete', [authenticate('other')], ''],
+  [
+    'that the namespace overrides',
+    'complete',
+    [authenticate('istio-system'), authenticate('zk', { mtls: PERMISSIVE })],
+    '',
+  ],
+  [
+    'with an exception for the peer ports',
+    'complete',
+    [
+      authenticate('zk'),
+      authenticate('zk', {
+        selector: MEMBERS,
+        portLevelMtls: { 2888: PERMISSIVE, 3888: PERMISSIVE },
+      }),
+    ],
+    '',
+  ],
+  [
+    'with an exception for the client port',
+    'rejoin-at-risk',
+    [
+      authenticate('zk'),
+      authenticate('zk', { selector: MEMBERS, portLevelMtls: { 2181: PERMISSIVE } }),
+    ],
+    '',
+  ],
+  ['beside excluded peer ports', 'complete', [authenticate('zk')], '2888, 3888'],
+] as const) {
+  test(`a member has no proxy under a STRICT policy ${title}`, () => {
+    const annotations = { 'traffic.sidecar.istio.io/excludeInboundPorts': excluded };
+    const listMembers = () =>
+      listPlainMembers().map((member, at) =>
+        at === 0 ? { ...member, spec: MESHED, annotations } : member,
+      );
+    return assertBothCommands(expected, { listMembers, objects: { peerauthentications } });
+  });
+}
+
+test('a rollout that moves the members into a STRICT mesh finishes', async () => {
+  const listMembers = (replaced: readonly string[]) =>
     listPlainMembers().map((member, at) =>
-      at === 0 ? { ...member, spec: { containers } } : member,
+      replaced.includes(`zookeeper-${at}`) ? { ...member, spec: MESHED } : member,
     );
-  const peerauthentications = [
+  await assertBothCommands('complete', {
+    listMembers,
+    objects: { peerauthentications: [authenticate('zk')] },
+  });
+});
+
+test('a template that opts out of a STRICT mesh only warns, because ambient mode may take over', () =>
+  assertOnlyWarns(
+    'strict-mtls-without-sidecar',
     {
-      kind: 'PeerAuthentication',
-      metadata: { name: 'default' },
-      spec: { mtls: { mode: 'STRICT' } },
+      listMembers: () => listPlainMembers().map((member) => ({ ...member, spec: MESHED })),
+      setSpec: {
+        template: { metadata: { labels: { 'sidecar.istio.io/inject': 'false' } }, spec: SPEC },
+      },
+      objects: { peerauthentications: [authenticate('zk')] },
     },
-  ];
-  const scenario = { listMembers, objects: { peerauthentications } };
-  await assertOnlyWarns('strict-mtls-without-sidecar', scenario, MAY_STOP);
+    MAY_STOP,
+  ));
+
+const LISTS = {
+  old: formatServers(formatPodName),
+  same: formatServers(formatPodName),
+  both: formatServers(formatPodName, '2889:3889'),
+  quorum: formatServers(formatPodName, '2889:3888'),
+};
+
+function buildSpec(container: object, configMap?: object): object {
+  return {
+    containers: SPEC.containers.map((one) => ({ ...one, ...container })),
+    volumes: configMap && [{ name: 'conf', configMap }],
+  };
+}
+
+function changeTemplate(spec: object, next: object): Partial<RolloutScenario> {
+  const managedFields = [{ time: '2026-05-01T00:00:00Z' }];
+  const createConfigMap = (name: string, data: object) => ({
+    kind: 'ConfigMap',
+    metadata: { name, managedFields },
+    data,
+  });
+  return {
+    listMembers: () =>
+      listPlainMembers().map((member) => ({ ...member, spec, creationTimestamp: STARTED })),
+    setSpec: { template: { spec: next } },
+    configMaps: [
+      createConfigMap('all', LISTS),
+      ...Object.entries(LISTS).map(([name, list]) =>
+        createConfigMap(name, Object.fromEntries([['ZOO_SERVERS', list]])),
+      ),
+    ],
+  };
+}
+
+const PORT_SOURCES: Readonly<Record<string, (key: keyof typeof LISTS) => object>> = {
+  'a variable': (key) => buildSpec({ env: [{ name: 'ZOO_SERVERS', value: LISTS[key] }] }),
+  'the key of a reference': (key) =>
+    buildSpec({
+      env: [{ name: 'ZOO_SERVERS', valueFrom: { configMapKeyRef: { name: 'all', key } } }],
+    }),
+  envFrom: (name) => buildSpec({ envFrom: [{ configMapRef: { name } }] }),
+  'another ConfigMap': (name) => buildSpec({}, { name }),
+  'the items of a volume': (key) =>
+    buildSpec({}, { name: 'all', items: [{ key, path: 'zoo.cfg' }] }),
+  'a subPath': (subPath) =>
+    buildSpec({ volumeMounts: [{ name: 'conf', subPath }] }, { name: 'all' }),
+};
+
+for (const [source, select] of Object.entries(PORT_SOURCES)) {
+  test(`a template that changes the peer ports through ${source} evicts nothing`, async () => {
+    for (const [key, expected] of [
+      ['both', 'peer-ports-changed'],
+      ['quorum', 'peer-ports-changed'],
+      ['same', 'complete'],
+    ] as const)
+      await assertBothCommands(expected, changeTemplate(select('old'), select(key)));
+  });
+}
+
+test('a template that corrects the mount of a ConfigMap with other peer ports evicts nothing', () => {
+  const mount = (mountPath: string) =>
+    buildSpec({ volumeMounts: [{ name: 'conf', mountPath }] }, { name: 'both' });
+  return assertBothCommands('peer-ports-changed', changeTemplate(mount('/unused'), mount('/conf')));
+});
+
+test('a template that corrects wrong host names is rolled out', () => {
+  const list = (value: string) => buildSpec({ env: [{ name: 'ZOO_SERVERS', value }] });
+  return assertBothCommands(
+    'complete',
+    changeTemplate(list(formatServers((at) => `zookeeper-${at}.other`)), list(LISTS.old)),
+  );
 });
 
 test('other peer ports in a ConfigMap only warn if the servers have started with that ConfigMap', async () => {

@@ -134,6 +134,11 @@ function explainUnknownName(
     return isKnown ? null : 'the host name matches no pod or Service';
   }
   if (service === null) return null;
+  const hasOwnService =
+    services === null || services.some(({ metadata }) => metadata.name === label);
+  if (hasOwnService && (domain ?? namespace) === namespace) return null;
+  const searches = pods.flatMap(({ spec }) => spec.dnsConfig?.searches ?? []);
+  if (domain === undefined && searches.some((one) => one.startsWith(`${service}.`))) return null;
   if (domain === undefined) return 'a pod name resolves in DNS only in the form POD.SERVICE';
   if (domain !== service) return `the StatefulSet's serviceName is ${service}, not ${domain}`;
   return isElsewhere ? `the pod's namespace is ${namespace}, not ${space}` : null;

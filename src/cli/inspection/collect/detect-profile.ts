@@ -30,18 +30,20 @@ import {
   summarizeContainer,
 } from '../../kubernetes/pods.ts';
 import { readServerSettings } from '../../kubernetes/server-settings.ts';
+import { selectUsedConfigMaps } from '../../kubernetes/used-config-maps.ts';
 import type { DetectionOverrides } from '../request.ts';
 import type { DetectedProfile, PodProcSnapshot } from './collection.ts';
-import { type EnsembleKubernetesObjects, listPodSpecs } from './locate.ts';
+import { type ConfiguredPodSpec, type EnsembleKubernetesObjects, listPodSpecs } from './locate.ts';
 import { parseSocketTable } from './read-pod.ts';
 
 /** Detects which clustered system the pods run from their images, commands and container ports. */
 export function detectProfileFromPods({
   configMaps,
   set = null,
+  pendingTemplate,
   ...located
 }: Pick<EnsembleKubernetesObjects, 'pods' | 'configMaps'> &
-  Partial<Pick<EnsembleKubernetesObjects, 'set'>>): DetectedProfile {
+  Partial<Pick<EnsembleKubernetesObjects, 'set' | 'pendingTemplate'>>): DetectedProfile {
   const pods = listPodSpecs({ pods: located.pods, set });
   const containers = pods.flatMap((pod) =>
     listLongRunningContainers(pod)
@@ -51,8 +53,10 @@ export function detectProfileFromPods({
   const found = detectSystemFromContainers(containers);
   if (found.kind === 'known') {
     const { profile: name, by } = found;
-    const ports = detectPorts(pods, configMaps, name);
-    const others = listPortsInPodSpecs(pods, name).filter((text) => text !== formatPorts(ports));
+    const ports = detectNextPorts(pods, configMaps, pendingTemplate, name);
+    const others = listPortsInPodSpecs(pods, configMaps, name).filter(
+      (text) => text !== formatPorts(ports),
+    );
     return {
       ...createDetectedProfile(name, by, ports),
       ...(others.length > 0 && { portsInPodSpecs: others }),
@@ -79,6 +83,31 @@ function createDetectedProfile(name: string, by: string, ports: PortOverride): D
   return { kind: 'known', name, by, ...(text === null ? {} : { ports: text }) };
 }
 
+/** Returns the ports of a pod that starts now. `findPortDifferences` compares them with those in use. */
+function detectNextPorts(
+  pods: readonly Pick<PodObject, 'spec'>[],
+  configMaps: ConfiguredPodSpec['configMaps'],
+  template: ConfiguredPodSpec | undefined,
+  name: string,
+): PortOverride {
+  // A template with an unrecognized image would seem to have the default ports.
+  if (template?.spec.containers.some((one) => isServerContainer(one, name)))
+    return detectPorts([template], template.configMaps, name);
+  return detectPorts(
+    pods,
+    pods.flatMap(({ spec }) => selectUsedConfigMaps(spec, configMaps)),
+    name,
+  );
+}
+
+/** A sidecar's settings name the system too, but its ports are not the server's. */
+function isServerContainer(container: ContainerObject, name: string): boolean {
+  return (
+    !isQuorumProbeContainer(container) &&
+    isContainerRunningSystem(name, summarizeContainer(container))
+  );
+}
+
 /**
  * Returns the non-default ports that the servers use, according to their configuration and their
  * declared container ports.
@@ -91,19 +120,23 @@ function detectPorts(
   const profile = getBuiltInProfile(name);
   const servers = pods
     .flatMap(listLongRunningContainers)
-    // A sidecar's settings name the system too, but its ports are not the server's.
-    .filter((one) => !isQuorumProbeContainer(one))
-    .filter((one) => isContainerRunningSystem(name, summarizeContainer(one)));
+    .filter((one) => isServerContainer(one, name));
   const [own, files] = readServerSettings(servers, configMaps, configMaps);
   return readDeclaredPorts(profile, [own, files], servers.flatMap(listDeclaredPorts)).ports;
 }
 
 const MAX_PORT_VARIANTS = 8;
 
-/** Lists the non-default ports that each pod's spec names for its server, or passes to its sidecar. */
-function listPortsInPodSpecs(pods: readonly Pick<PodObject, 'spec'>[], name: string): string[] {
+/** Lists the non-default ports that each pod's spec and ConfigMaps name for its server, or pass to its sidecar. */
+function listPortsInPodSpecs(
+  pods: readonly Pick<PodObject, 'spec'>[],
+  configMaps: ConfiguredPodSpec['configMaps'],
+  name: string,
+): string[] {
   const texts = pods.flatMap((pod) => [
-    formatPorts(detectPorts([pod], [], name)) ?? [],
+    ...[[], selectUsedConfigMaps(pod.spec, configMaps)].flatMap(
+      (maps) => formatPorts(detectPorts([pod], maps, name)) ?? [],
+    ),
     ...listLongRunningContainers(pod)
       .filter(isQuorumProbeContainer)
       .flatMap(({ env }) => env?.find((one) => one.name === 'QUORUM_PROBE_PORTS')?.value ?? []),

@@ -12,9 +12,15 @@ import {
   type StatefulSetObject,
 } from '../../kubernetes/objects.ts';
 import { getOwningStatefulSet, listConfigMapNames } from '../../kubernetes/pods.ts';
-import { listMembersWithoutPod } from '../../kubernetes/stateful-set.ts';
+import { isPodOutdated, listMembersWithoutPod } from '../../kubernetes/stateful-set.ts';
+import { selectUsedConfigMaps } from '../../kubernetes/used-config-maps.ts';
 import { type DiagnoseTarget, formatTarget } from '../request.ts';
 import type { EnsembleSize } from './collection.ts';
+
+export interface ConfiguredPodSpec {
+  readonly spec: PodObject['spec'];
+  readonly configMaps: readonly ConfigMapObject[];
+}
 
 /** The Kubernetes objects that make up an ensemble. */
 export interface EnsembleKubernetesObjects {
@@ -32,6 +38,8 @@ export interface EnsembleKubernetesObjects {
   readonly pods: readonly PodObject[];
   /** The readable ConfigMaps that the pods mount or take environment variables from. */
   readonly configMaps: readonly ConfigMapObject[];
+  /** The template that replaces the outdated pods. It is missing if there are none, or if one of its ConfigMaps cannot be read. */
+  readonly pendingTemplate?: ConfiguredPodSpec;
   readonly gaps: readonly string[];
 }
 
@@ -68,15 +76,38 @@ export async function fetchEnsembleKubernetesObjects(
       `${formatTarget(target)} has too many pods; at most ${MAX_MEMBERS} are supported, so select a single ensemble`,
     );
   }
-  const maps = [...new Set(listPodSpecs(found).flatMap(listConfigMapNames))];
-  if (maps.length === 0) return { ...found, configMaps: [] };
-  const { objects, failure } = await getObjects(
-    kubectl,
-    ['configmaps', ...maps, '--show-managed-fields'],
-    parseConfigMaps,
-  );
-  const gaps = failure === null ? [] : [`configmaps cannot be read: ${failure.reason}`];
-  return { ...found, configMaps: objects, gaps: [...found.gaps, ...gaps] };
+  return await addConfigMaps(kubectl, found);
+}
+
+async function addConfigMaps(
+  kubectl: Kubectl,
+  found: FoundMembers,
+): Promise<EnsembleKubernetesObjects> {
+  const { set, pods } = found;
+  const spec = set && pods.some((pod) => isPodOutdated(pod, set)) ? set.spec.template?.spec : null;
+  const inUse = listPodSpecs(found).flatMap(listConfigMapNames);
+  const names = [...new Set([...inUse, ...(spec ? listConfigMapNames({ spec }) : [])])];
+  const { objects, failure } =
+    names.length === 0
+      ? { objects: [], failure: null }
+      : await getObjects(
+          kubectl,
+          ['configmaps', ...names, '--show-managed-fields'],
+          parseConfigMaps,
+        );
+  // A ConfigMap that does not exist may be optional, or may have been pruned after its name had changed.
+  const isTemplateKnown = spec && (failure === null || failure.why === 'not-found');
+  return {
+    ...found,
+    configMaps: objects.filter(({ metadata }) => inUse.includes(metadata.name)),
+    ...(isTemplateKnown && {
+      pendingTemplate: { spec, configMaps: selectUsedConfigMaps(spec, objects) },
+    }),
+    gaps: [
+      ...found.gaps,
+      ...(failure === null ? [] : [`configmaps cannot be read: ${failure.reason}`]),
+    ],
+  };
 }
 
 /**

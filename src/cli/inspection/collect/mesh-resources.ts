@@ -7,10 +7,13 @@ import {
   parseAuthorizationPolicies,
 } from '../../kubernetes/authorization-policies.ts';
 import { getObjects, type Kubectl } from '../../kubernetes/kubectl.ts';
-import { AMBIENT_REDIRECTION_ANNOTATION, isAmbientPod } from '../../kubernetes/mesh-redirection.ts';
+import {
+  AMBIENT_REDIRECTION_ANNOTATION,
+  hasIstioProxy,
+  isAmbientPod,
+} from '../../kubernetes/mesh-redirection.ts';
 import { NETWORK_POLICY_RESOURCE } from '../../kubernetes/network-policies.ts';
-import { type PodObject, parseConfigMaps, parseNamespaces } from '../../kubernetes/objects.ts';
-import { listLongRunningContainers } from '../../kubernetes/pods.ts';
+import { parseConfigMaps, parseNamespaces } from '../../kubernetes/objects.ts';
 import { parseConfigFile } from '../../kubernetes/settings/config-file.ts';
 import { mayApplyToPod, parseTrafficResources } from '../../kubernetes/traffic-resources.ts';
 import { checkAmbientPolicies, DEFAULT_MESH_IDENTITY, listNames } from './ambient-policies.ts';
@@ -108,10 +111,6 @@ export async function fetchMeshResources(
     unchecked: isAmbient ? unchecked.map((reason) => sanitizeLine(reason)) : [],
     enrolledPods: enrolled.map(({ metadata }) => sanitizeLine(metadata.name)),
   };
-}
-
-function hasIstioProxy(pod: PodObject): boolean {
-  return listLongRunningContainers(pod).some(({ name }) => name === 'istio-proxy');
 }
 
 /** A failure to read the namespace is not reported, because enrolled pods also have an annotation. */

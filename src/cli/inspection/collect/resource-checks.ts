@@ -1,23 +1,20 @@
 import { formatRemedy } from '../../../model/cause-remedies.ts';
 import type { Profile } from '../../../model/profile.ts';
 import { quoteShellArgument } from '../../../model/shell.ts';
-import { ADMIN_PORT_BY_MESH_CONTAINER } from '../../../profiles/detect.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
 import { listTerminatingClaims } from '../../kubernetes/claims.ts';
 import { resolvePodCount } from '../../kubernetes/disruption-budget.ts';
 import { formatFieldManagerFlag } from '../../kubernetes/field-manager.ts';
 import { DEFAULT_KUBECTL_LIMITS, getObjects, type Kubectl } from '../../kubernetes/kubectl.ts';
-import { matchesSelector } from '../../kubernetes/label-selector.ts';
-import { isAmbientPod } from '../../kubernetes/mesh-redirection.ts';
+import { hasIstioProxy } from '../../kubernetes/mesh-redirection.ts';
 import {
   type ContainerObject,
-  type PodObject,
   parseDisruptionBudgets,
   parseEndpointSlices,
   parsePeerAuthentications,
   parseServices,
 } from '../../kubernetes/objects.ts';
-import { isQuorumProbeContainer, listLongRunningContainers } from '../../kubernetes/pods.ts';
+import { isQuorumProbeContainer } from '../../kubernetes/pods.ts';
 import {
   hasParallelPodManagement,
   isPodOutdated,
@@ -30,6 +27,7 @@ import type { ClientService, KubernetesResourceProblem } from './collection.ts';
 import { checkConfiguredNames } from './configured-names.ts';
 import { collectOrReportGap } from './gaps.ts';
 import type { EnsembleKubernetesObjects } from './locate.ts';
+import { checkStrictMtls } from './mtls-checks.ts';
 import { summarizePodStatus } from './pod-details.ts';
 import {
   checkClientService,
@@ -101,12 +99,18 @@ export async function findKubernetesMisconfigurations(
       unreadKinds.push(kind);
       return null;
     });
+  // A Role for one namespace cannot read the mesh-wide policy.
+  const getPeerAuthentications = async () => {
+    const kind = 'peerauthentications';
+    const all = await getObjects(kubectl, [kind, '--all-namespaces'], parsePeerAuthentications);
+    return all.failure === null ? all.objects : await get(kind, parsePeerAuthentications);
+  };
   const [terminatingClaims, services, slices, budgets, policies, minor] = await Promise.all([
     checksAll ? listTerminatingClaims(kubectl, located.pods) : [],
     get('services', parseServices),
     get('endpointslices', parseEndpointSlices),
     checksAll ? get('poddisruptionbudgets', parseDisruptionBudgets) : null,
-    located.pods.some(hasMeshSidecar) ? get('peerauthentications', parsePeerAuthentications) : null,
+    located.pods.some(hasIstioProxy) ? getPeerAuthentications() : null,
     checksAll
       ? collectOrReportGap(reportGap, 'the Kubernetes version', null, () =>
           getKubernetesMinorVersion(kubectl),
@@ -137,7 +141,9 @@ export async function findKubernetesMisconfigurations(
     clientServices: listClientServices(resources),
     dnsNames: listPublishedNames(resources),
     publishedAddresses: listPublishedAddresses(resources),
-    unreadKinds: unreadKinds.filter((kind) => kind !== 'poddisruptionbudgets').sort(),
+    unreadKinds: unreadKinds
+      .filter((kind) => kind !== 'poddisruptionbudgets')
+      .sort((a, b) => a.localeCompare(b)),
     gaps,
   };
 }
@@ -250,32 +256,5 @@ function checkOutdatedPods({ set, pods }: ClusterResources): KubernetesResourceP
       ? 'With updateStrategy OnDelete, Kubernetes replaces no pod after a change.'
       : 'A rolling update is in progress, waits for an unready pod, or is held by a partition.',
     remedy: isUpdatedPodUnready ? KEEP_OUTDATED_PODS_ADVICE : nextStep,
-  });
-}
-
-function hasMeshSidecar(pod: PodObject): boolean {
-  return listLongRunningContainers(pod).some(({ name }) => ADMIN_PORT_BY_MESH_CONTAINER.has(name));
-}
-
-/** Reports pods that have no mesh sidecar although a policy requires mutual TLS. In ambient mode, ztunnel provides it. */
-function checkStrictMtls({ pods, policies }: ClusterResources): KubernetesResourceProblem | null {
-  const inside = pods.filter(hasMeshSidecar);
-  const outside = pods.filter((pod) => !hasMeshSidecar(pod) && !isAmbientPod(pod));
-  const strict = policies?.find(
-    ({ spec }) =>
-      spec?.mtls?.mode === 'STRICT' &&
-      (!spec.selector?.matchLabels ||
-        inside.some(({ metadata }) =>
-          matchesSelector(spec.selector?.matchLabels, metadata.labels),
-        )),
-  );
-  if (strict === undefined || outside.length === 0) return null;
-  const names = joinWithAnd(outside.map(({ metadata }) => metadata.name));
-  return createResourceFinding({
-    code: 'strict-mtls-without-sidecar',
-    headline: `the mesh requires mutual TLS, but there is no mesh sidecar in ${names}`,
-    evidence: [`peerauthentication/${strict.metadata.name}: mtls.mode: STRICT`],
-    cause: 'The pod was created before sidecar injection was enabled, or it opts out of injection.',
-    remedy: formatRemedy('strict-mtls-without-sidecar', { POD: names }),
   });
 }

@@ -191,7 +191,7 @@ test('a forbidden kind is requested again in the namespace, and then listed as m
 
 test('the diagnosis of a healthy ensemble lists no mesh resources', async (t) => {
   const { calls } = await diagnoseAsJson(loadIstioCluster(t, 'healthy-strict', 'exec'));
-  assert.doesNotMatch(calls.join('\n'), /\.istio\.io|namespaces/);
+  assert.doesNotMatch(calls.join('\n'), /\.istio\.io|get namespaces/);
 });
 
 for (const [flags, isAtRisk] of [
