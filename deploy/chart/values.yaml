@@ -33,8 +33,9 @@ dashboard:
     grafana_dashboard: "1"
   annotations: {}
 
-# Allows Prometheus and the other members' probes to reach port 4888. Enable this only if other
-# NetworkPolicies already select the pods. Otherwise it would block all their other ports.
+# Use `quorum-probe inject --prometheus-namespace` instead. This policy lets Prometheus and the other
+# sidecars reach port 4888, but it selects every pod with a sidecar in the namespace. It blocks all
+# other ports of each such pod that has no NetworkPolicy of its own.
 networkPolicy:
   enabled: false
   # The namespaces that get the policy. The default is the release's namespace.

@@ -526,6 +526,13 @@ export const INJECT_OPTIONS = {
     short: 'n',
     help: 'With --policy, the namespace of a manifest that has none. A policy without a namespace applies in every namespace.',
   }),
+  prometheusNamespace: defineOption(
+    'prometheus-namespace',
+    createScalarOptionType(parseNamespaceName, 'NAME'),
+    {
+      help: "If a NetworkPolicy in the input isolates the pods, let the pods of this namespace reach the sidecar's port. Pods that are not isolated stay open.",
+    },
+  ),
   remove: defineFlag('remove', {
     help: 'Remove the sidecar and the related settings that inject added to the manifest.',
   }),

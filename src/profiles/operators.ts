@@ -47,8 +47,16 @@ export interface OperatorKind {
   readonly findGateObstacle: (resource: CustomResource) => string | null;
   /** Returns true if neither the StatefulSet nor the operator waits for a ready pod before it creates another. */
   readonly hasParallelPods?: (resource: CustomResource) => boolean;
-  /** Whether the operator creates a NetworkPolicy that only opens the server's own ports. */
-  readonly createsNetworkPolicy?: boolean;
+  /** The name of the operator's NetworkPolicy, if it creates one that opens only the server's own ports. */
+  readonly networkPolicy?: (name: string) => string;
+  /** The name of the StatefulSet that has all voters, if there is one. */
+  readonly statefulSet?: (name: string) => string;
+  /** The field of the resource that takes additional containers. */
+  readonly containersField?: string;
+  /** What the settings that the gate needs do to the operator. */
+  readonly gateWarning?: string;
+  /** True if the headless Service publishes only ready pods. */
+  readonly hidesUnreadyPods?: boolean;
 }
 
 function listOrdinals(count: unknown, defaultCount: number): number[] {
@@ -142,7 +150,7 @@ export const OPERATORS: readonly OperatorKind[] = [
     // Readiness can safely depend on the quorum, because Strimzi creates all pods at once,
     // publishes unready pods in DNS, and restarts pods itself.
     findGateObstacle: () => null,
-    createsNetworkPolicy: true,
+    networkPolicy: (name) => `${name}-network-policy-kafka`,
     getCommand: 'kubectl get kafka,kafkanodepool -o yaml',
   },
   {
@@ -170,6 +178,9 @@ export const OPERATORS: readonly OperatorKind[] = [
     kind: 'ZookeeperCluster',
     operator: 'Pravega',
     profile: 'zookeeper',
+    statefulSet: (name) => name,
+    containersField: 'spec.containers',
+    hidesUnreadyPods: true,
     labels: (name) => ({ app: name, kind: 'ZookeeperMember' }),
     members: createPodNameLister(3, (name, index) => `${name}-${index}.${name}-headless`),
     findGateObstacle: () => PRAVEGA_GATE_OBSTACLE,
@@ -182,6 +193,8 @@ export const OPERATORS: readonly OperatorKind[] = [
     operator: 'Pravega',
     profile: 'zookeeper',
     appliesTo: ({ value }) => !getField(value, 'spec', 'zookeeperRef', 'connectionInfo'),
+    statefulSet: (name) => `${name}-solrcloud-zookeeper`,
+    hidesUnreadyPods: true,
     labels: (name) => ({ app: `${name}-solrcloud-zookeeper`, kind: 'ZookeeperMember' }),
     members: ({ name, value }) =>
       listOrdinals(getField(value, 'spec', 'zookeeperRef', 'provided', 'replicas'), 3).map(
@@ -194,6 +207,11 @@ export const OPERATORS: readonly OperatorKind[] = [
     kind: 'RabbitmqCluster',
     operator: 'RabbitMQ',
     profile: 'rabbitmq',
+    statefulSet: (name) => `${name}-server`,
+    containersField: 'spec.override.statefulSet.spec.template.spec.containers',
+    // Under OnDelete, the StatefulSet's currentRevision does not advance (kubernetes/kubernetes#136833).
+    gateWarning:
+      'with OnDelete, the RabbitMQ operator can take an update for unfinished, and then enables no plugins or feature flags and rebalances no queues. If ReconcileSuccess stays Unknown after rollout has succeeded, remove OnDelete from the override until it is True, and then restore OnDelete. That replaces no pod',
     labels: (name) => ({
       'app.kubernetes.io/name': name,
       'app.kubernetes.io/component': 'rabbitmq',

@@ -512,3 +512,33 @@
   isRequired: true
   gone: []
   after: 0.7.0
+- what: "`inject --prometheus-namespace` replaces the chart's `networkPolicy.enabled`, which still works."
+  changesResult: false
+  isRequired: true
+  why: The chart's policy closes the servers' ports in every pod with a sidecar that has no NetworkPolicy of its own.
+  do: >-
+    If you have set that value, run `inject` with `--prometheus-namespace NAMESPACE` for each ensemble, with its NetworkPolicies in the input.
+    Then upgrade the chart with `--set networkPolicy.enabled=false`.
+  gone: []
+  after: 0.7.0
+- what: The NetworkPolicy that `inject --policy` prints for the output of `kubectl get` is owned by the policy that it supplements.
+  wasWrong: It outlived that policy, and then blocked the servers' traffic.
+  isRequired: true
+  why: Kubernetes deletes both together.
+  do: >-
+    Generate and apply the policy again. The owner exists only in that cluster, so follow
+    [Commit a policy](deploy/RECIPES.md#commit-a-policy) if you keep the output in a repository.
+  gone: []
+  after: 0.7.0
+- what: "`diagnose` and `rollout` exit with 1 if a NetworkPolicy closes a port of the servers and a test connection fails."
+  wasWrong: They trusted the open connections, and `rollout` evicted a member that could not rejoin.
+  why: Only a new connection shows the effect of a policy.
+  do: Correct the policy that `policy-blocks-peers` or `policy-blocks-clients` names.
+  gone: []
+  after: 0.7.0
+- what: "`rollout` and `--may-stop` both refuse for a missing headless Service, wrong member names, other peer ports in the pod template, and a pod without a proxy under STRICT mutual TLS."
+  wasWrong: They approved the stop of a member that could not rejoin.
+  why: Both now run the same checks.
+  do: Copy the rollout Job's Role again, which now lists Services and EndpointSlices. Without those permissions, the Job says what it has not checked and continues.
+  gone: []
+  after: 0.7.0

@@ -50,7 +50,7 @@ export const DIRECTIONS = ['Ingress', 'Egress'] as const;
 export type Direction = (typeof DIRECTIONS)[number];
 export const RULE_FIELDS = { Ingress: 'ingress', Egress: 'egress' } as const;
 
-const NAMESPACE_NAME_LABEL = 'kubernetes.io/metadata.name';
+export const NAMESPACE_NAME_LABEL = 'kubernetes.io/metadata.name';
 
 type Labels = Readonly<Record<string, unknown>>;
 

@@ -4,9 +4,9 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import { matchAll } from '../../model/match.ts';
+import * as z from 'zod';
+import { type Match, matchAll } from '../../model/match.ts';
 import { AMBIENT_TUNNEL_PORT } from '../../model/mesh-advice.ts';
-import { quoteShellArgument } from '../../model/shell.ts';
 import {
   allowsPort,
   DIRECTIONS,
@@ -21,9 +21,23 @@ import {
 } from '../kubernetes/network-policies.ts';
 import { tryParseJson } from '../kubernetes/objects.ts';
 import { CONTAINER_NAME } from '../kubernetes/pods.ts';
-import { formatObjectName, getInjectedPodLabels, type StatefulSet } from './manifest.ts';
+import { matchIfListed } from '../kubernetes/policy-match.ts';
+import {
+  formatObjectName,
+  getInjectedPodLabels,
+  getPodSelector,
+  type StatefulSet,
+} from './manifest.ts';
 import { readMeshMode } from './mesh.ts';
 import { listMessagesAbout, type Message } from './messages.ts';
+import {
+  buildRule,
+  buildScrapeRule,
+  formatCreationCommand,
+  getBaseName,
+  groupRulesByOwners,
+  type MissingRule,
+} from './separate-policy.ts';
 import { SIDECAR_HTTP_PORT, SIDECAR_POD_LABEL } from './sidecar.ts';
 import { readUndoRecord } from './undo-record.ts';
 
@@ -34,7 +48,7 @@ export function choosePeerPolicyPort(set: StatefulSet, objects: readonly unknown
   return readMeshMode(set, objects) === 'ambient' ? AMBIENT_TUNNEL_PORT : SIDECAR_HTTP_PORT;
 }
 
-export function describePeerPath(port: number): string {
+function describePeerPath(port: number): string {
   const path = `port ${port} between the members`;
   return port === AMBIENT_TUNNEL_PORT
     ? `${path} (the HBONE tunnel of Istio's ambient mode, which carries all their TCP traffic)`
@@ -55,7 +69,9 @@ function allowsProbePort(rule: NetworkPolicyRule, port: number): boolean {
 
 /** An unknown result counts as a block, because a redundant rule does no harm. */
 function listBlockingPolicies(verdicts: readonly NetworkPolicyVerdict[]): NetworkPolicy[] {
-  return verdicts.flatMap(({ isAllowed, policies }) => (isAllowed === true ? [] : policies));
+  return [
+    ...new Set(verdicts.flatMap(({ isAllowed, policies }) => (isAllowed === true ? [] : policies))),
+  ];
 }
 
 function evaluatePeerPaths(
@@ -72,49 +88,139 @@ function evaluatePeerPaths(
   );
 }
 
-/** Finds the policies of `set` that may block requests from or to the sidecars of any of `peers`. */
-export function findPoliciesBlockingPeers(
-  ...path: Parameters<typeof evaluatePeerPaths>
-): readonly NetworkPolicy[] {
-  return listBlockingPolicies(evaluatePeerPaths(...path));
+/** The traffic that must reach the sidecars of one StatefulSet. */
+export interface SidecarTraffic {
+  readonly set: StatefulSet;
+  /** The StatefulSets whose pods connect on `port`. */
+  readonly peers: readonly StatefulSet[];
+  readonly port: number;
+  readonly prometheusNamespace: string | undefined;
 }
 
-/** Warns if NetworkPolicies keep the other members' sidecars from reaching the sidecar. */
-export function warnAboutBlockedPeers(
-  set: StatefulSet,
-  peers: readonly StatefulSet[],
+export function listMissingRules(
+  { set, peers, port, prometheusNamespace }: SidecarTraffic,
+  policies: readonly NetworkPolicy[],
+): MissingRule[] {
+  const selectors = peers.map((peer) => ({ podSelector: z.json().parse(getPodSelector(peer)) }));
+  const rules = DIRECTIONS.map(
+    (direction): MissingRule => ({
+      source: 'members',
+      direction,
+      rule: buildRule(direction, selectors, port),
+      isolating: listBlockingPolicies(evaluatePeerPaths(set, peers, direction, policies, port)),
+    }),
+  );
+  if (prometheusNamespace !== undefined) {
+    const verdict = evaluateNetworkPolicies(policies, describeEndpoint(set), 'Ingress', (rule) =>
+      matchAll([
+        allowsProbePort(rule, SIDECAR_HTTP_PORT),
+        matchNamespace(rule, prometheusNamespace),
+      ]),
+    );
+    rules.push({
+      source: 'prometheus',
+      direction: 'Ingress',
+      rule: buildScrapeRule(prometheusNamespace),
+      isolating: listBlockingPolicies([verdict]),
+    });
+  }
+  return rules.filter(({ isolating }) => isolating.length > 0);
+}
+
+/** A peer without a `namespaceSelector` means only the policy's own namespace. */
+function matchNamespace({ from }: NetworkPolicyRule, namespace: string): Match {
+  return matchIfListed(
+    from,
+    (peer) =>
+      Boolean(peer.namespaceSelector) && matchPeers({ from: [peer] }, { namespace, labels: {} }),
+  );
+}
+
+export function describeRules(
+  rules: readonly MissingRule[],
+  { port, prometheusNamespace }: SidecarTraffic,
+): string {
+  const paths = rules.map(({ source }) =>
+    source === 'members'
+      ? describePeerPath(port)
+      : `port ${SIDECAR_HTTP_PORT} for the namespace ${prometheusNamespace}`,
+  );
+  return [...new Set(paths)].join(', and ');
+}
+
+/** Offers a separate policy for the rules that `inject` could not add to an existing one. */
+export function warnAboutMissingRules(
+  traffic: SidecarTraffic,
   queriesPeers: boolean,
   policies: readonly NetworkPolicy[],
-  port: number,
 ): readonly Message[] {
-  const isAmbient = port === AMBIENT_TUNNEL_PORT;
-  const evaluate = (direction: Direction) =>
-    evaluatePeerPaths(set, peers, direction, policies, port);
-  const directions = DIRECTIONS.filter((direction) =>
-    evaluate(direction).some(({ isAllowed }) => isAllowed !== true),
+  const { set, peers, port } = traffic;
+  const name = `${set.metadata.name}-${CONTAINER_NAME}`;
+  if (listMissingRules(traffic, policies).length === 0) return [];
+  // The command replaces the policy of an earlier run, so it must repeat that policy's rules.
+  const others = policies.filter((policy) => getBaseName(policy) !== name);
+  const impacts = {
+    members: queriesPeers
+      ? 'their quorum-probe sidecars cannot query each other'
+      : 'the servers cannot reach each other',
+    prometheus: 'Prometheus cannot scrape the sidecars',
+  };
+  const isCertain = ({ source, direction }: MissingRule): boolean =>
+    source === 'prometheus' ||
+    evaluatePeerPaths(set, peers, direction, others, port).some(
+      ({ isAllowed }) => isAllowed === false,
+    );
+  const warnings = groupRulesByOwners(name, listMissingRules(traffic, others)).flatMap(
+    ({ owners, ...group }) => {
+      const paths = describeRules(group.rules, traffic);
+      const finding = group.rules.some(isCertain)
+        ? `blocks ${paths}, so`
+        : `may block ${paths}, depending on namespace labels or addresses that the input does not show. In that case,`;
+      const impact = [...new Set(group.rules.map(({ source }) => impacts[source]))].join(', and ');
+      const policy = {
+        ...group,
+        namespace: set.metadata.namespace,
+        podSelector: getPodSelector(set),
+      };
+      return owners.slice(0, 1).map(
+        ({ metadata }): Message => ({
+          level: 'warning',
+          text: `NetworkPolicy ${formatNames(owners)} ${finding} ${impact}. inject does not edit a policy that also selects other pods. To add a separate policy that Kubernetes deletes together with ${metadata.name}, apply the manifests and run`,
+          command: formatCreationCommand(policy, metadata.name),
+        }),
+      );
+    },
   );
-  const verdicts = directions.flatMap(evaluate);
-  const finding = verdicts.some(({ isAllowed }) => isAllowed === false)
-    ? `blocks ${describePeerPath(port)}, so`
-    : `may block ${describePeerPath(port)}, depending on namespace labels or addresses that the input does not show. In that case,`;
-  const impact = queriesPeers
-    ? 'their quorum-probe sidecars cannot query each other. inject does not edit a policy that also selects other pods'
-    : 'the servers cannot reach each other';
+  return listMessagesAbout(formatObjectName(set), warnings);
+}
+
+/** Recognizes the policy of the monitoring chart's `networkPolicy.enabled`, which selects every pod with a sidecar. */
+export function isChartPolicy({ spec: { podSelector, ingress } }: NetworkPolicy): boolean {
+  return (
+    isDeepStrictEqual(podSelector, {
+      matchLabels: { [SIDECAR_POD_LABEL.key]: SIDECAR_POD_LABEL.value },
+    }) &&
+    isDeepStrictEqual(
+      ingress?.map(({ ports }) => ports?.map(({ port }) => port)),
+      [[SIDECAR_HTTP_PORT]],
+    )
+  );
+}
+
+/** Warns if the sidecar's label would isolate pods that have been open. */
+export function warnAboutChartPolicy(set: StatefulSet, all: readonly NetworkPolicy[]): Message[] {
+  const { policies } = evaluateNetworkPolicies(all, describeEndpoint(set), 'Ingress', () => false);
   return listMessagesAbout(formatObjectName(set), [
-    (queriesPeers || isAmbient) &&
-      directions.length > 0 && {
-        level: 'warning',
-        text: `NetworkPolicy ${formatNames(listBlockingPolicies(verdicts))} ${finding} ${impact}. To add a separate policy, run`,
-        command: `echo ${quoteShellArgument(JSON.stringify(buildPeerPolicy(set, directions, port)))} | kubectl apply -f -`,
-      },
+    policies.length > 0 &&
+      policies.every(isChartPolicy) &&
+      `NetworkPolicy ${formatNames(policies)} selects every pod with the sidecar, and will close all ports of these servers. Before you replace a pod, set networkPolicy.enabled=false in the quorum-probe Helm chart, and use --prometheus-namespace for the ensembles that need a rule`,
   ]);
 }
 
 /** Warns if NetworkPolicies keep Prometheus or the kubelet from reaching the sidecar. */
 export function warnAboutBlockedMonitoring(
-  set: StatefulSet,
+  { set, port, prometheusNamespace }: SidecarTraffic,
   policies: readonly NetworkPolicy[],
-  port: number,
 ): readonly Message[] {
   const warnUnlessAllowed = (
     allows: (rule: NetworkPolicyRule) => boolean,
@@ -126,15 +232,26 @@ export function warnAboutBlockedMonitoring(
     if (blocking.length === 0) return [];
     return [{ level: 'warning', text: `NetworkPolicy ${formatNames(blocking)}: ${text}` }];
   };
-  const warnAboutScrapes = (scrapePort: number, condition = '') =>
+  const warnAboutScrapes = (scrapePort: number, advice: string) =>
     warnUnlessAllowed(
       (rule) => allowsProbePort(rule, scrapePort) && !isInjectedRule(rule, policies),
-      `Prometheus needs a rule for port ${scrapePort}${condition}`,
+      `Prometheus needs ${advice}`,
     );
-  if (port !== AMBIENT_TUNNEL_PORT) return warnAboutScrapes(SIDECAR_HTTP_PORT);
+  const warnAboutDirectScrapes = (condition = '') =>
+    prometheusNamespace === undefined
+      ? warnAboutScrapes(
+          SIDECAR_HTTP_PORT,
+          `--prometheus-namespace for port ${SIDECAR_HTTP_PORT}${condition}`,
+        )
+      : [];
+  if (port !== AMBIENT_TUNNEL_PORT) return warnAboutDirectScrapes();
   return [
-    ...warnAboutScrapes(AMBIENT_TUNNEL_PORT, ' if it is in the mesh'),
-    ...warnAboutScrapes(SIDECAR_HTTP_PORT, ' if it is outside the mesh'),
+    // The tunnel reaches every port of the servers, so `inject` does not open it for another namespace.
+    ...warnAboutScrapes(
+      AMBIENT_TUNNEL_PORT,
+      `a rule for port ${AMBIENT_TUNNEL_PORT} if it is in the mesh`,
+    ),
+    ...warnAboutDirectScrapes(' if it is outside the mesh'),
     ...warnUnlessAllowed(
       allowsAmbientKubelet,
       `in ambient mode, some network plugins block the kubelet's probes of the sidecar unless a rule allows ingress from ${AMBIENT_KUBELET_CIDR}`,
@@ -159,31 +276,4 @@ function isInjectedRule(rule: NetworkPolicyRule, policies: readonly NetworkPolic
 
 export function formatNames(policies: readonly NetworkPolicy[]): string {
   return [...new Set(policies.map(({ metadata }) => metadata.name))].join(', ');
-}
-
-/**
- * Builds a NetworkPolicy that lets the quorum-probe sidecars reach each other. The caller must pass
- * only directions (Ingress or Egress) that are already restricted. In an unrestricted direction,
- * the new policy would block all other traffic.
- */
-function buildPeerPolicy(set: StatefulSet, directions: readonly Direction[], port: number): object {
-  const { name, namespace } = set.metadata;
-  const probeLabel = { [SIDECAR_POD_LABEL.key]: SIDECAR_POD_LABEL.value };
-  const podSelector = set.spec.selector ?? { matchLabels: getInjectedPodLabels(set) };
-  // The tunnel reaches every port, so the policy opens it only for the StatefulSet's own pods.
-  const peers = [
-    { podSelector: port === AMBIENT_TUNNEL_PORT ? podSelector : { matchLabels: probeLabel } },
-  ];
-  const ports = [{ port }];
-  return {
-    apiVersion: 'networking.k8s.io/v1',
-    kind: 'NetworkPolicy',
-    metadata: { name: `${name}-${CONTAINER_NAME}`, namespace: namespace || undefined },
-    spec: {
-      podSelector,
-      policyTypes: directions,
-      ingress: directions.includes('Ingress') ? [{ from: peers, ports }] : undefined,
-      egress: directions.includes('Egress') ? [{ to: peers, ports }] : undefined,
-    },
-  };
 }

@@ -40,6 +40,8 @@ export interface AddSidecarOptions extends SidecarOptions {
   readonly policy: boolean;
   /** The namespace of a policy's target if its manifest has none (`--namespace`). */
   readonly namespace: string | null;
+  /** The namespace that NetworkPolicies must admit to the sidecar's port (`--prometheus-namespace`). */
+  readonly prometheusNamespace?: string | undefined;
   readonly onDelete: boolean;
   /** The value of `--run-as-user`, or `null` for the default. */
   readonly runAsUser: number | 'none' | null;

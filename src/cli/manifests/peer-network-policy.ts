@@ -1,23 +1,31 @@
-/** Opens the path between the sidecars with a separate NetworkPolicy, which leaves the user's objects unchanged. */
+/** Opens the sidecar's port with a separate NetworkPolicy, which leaves the user's objects unchanged. */
 
 import { quoteShellArgument } from '../../model/shell.ts';
 import { labelSelectorSchema } from '../kubernetes/label-selector.ts';
-import { DIRECTIONS, parseNetworkPolicies, RULE_FIELDS } from '../kubernetes/network-policies.ts';
+import { parseNetworkPolicies } from '../kubernetes/network-policies.ts';
 import { CONTAINER_NAME } from '../kubernetes/pods.ts';
 import { formatDocument } from './admission-policy.ts';
 import type { Manifests } from './declared-config.ts';
 import { formatObjectName, getPodSelector, isSameNamespace } from './manifest.ts';
-import { type InjectResult, listMessagesAbout } from './messages.ts';
+import { createNote, type InjectResult, listMessagesAbout, type Message } from './messages.ts';
 import {
   choosePeerPolicyPort,
-  describePeerPath,
-  findPoliciesBlockingPeers,
+  describeRules,
   formatNames,
+  isChartPolicy,
+  listMissingRules,
+  type SidecarTraffic,
   warnAboutBlockedMonitoring,
+  warnAboutChartPolicy,
 } from './network-policy.ts';
-import { buildPeerRule } from './peer-rules.ts';
 import { listPeerSets } from './peer-sets.ts';
 import type { EditedSet } from './restarts.ts';
+import {
+  buildSeparatePolicy,
+  getBaseName,
+  groupRulesByOwners,
+  type RuleGroup,
+} from './separate-policy.ts';
 import { formatNamespaceFlag } from './update-strategy.ts';
 
 const NAME_SUFFIX = `-${CONTAINER_NAME}-peers`;
@@ -35,48 +43,61 @@ export function generatePeerNetworkPolicy(
   const name = set.metadata.name + NAME_SUFFIX;
   const all = parseNetworkPolicies(manifests.objects);
   // Earlier output is ignored, so that the same command prints it again for an update or a removal.
-  const policies = all.filter(({ metadata }) => !metadata.name.endsWith(NAME_SUFFIX));
-  const port = choosePeerPolicyPort(set, manifests.objects);
-  const peers = one.queriesPeers && policies.length > 0 ? listPeerSets(one, edited, manifests) : [];
-  const blocked = DIRECTIONS.flatMap((direction) => {
-    const [policy] = findPoliciesBlockingPeers(set, peers, direction, policies, port);
-    return policy === undefined ? [] : [{ direction, policy }];
-  });
-  const monitoring = warnAboutBlockedMonitoring(set, policies, port);
-  if (blocked.length === 0) {
-    const leftover = listMessagesAbout(formatObjectName(set), [
-      all.some((policy) => policy.metadata.name === name && isSameNamespace(policy, set)) && {
+  const others = all.filter((policy) => !getBaseName(policy).endsWith(NAME_SUFFIX));
+  const policies = others.filter((policy) => !isChartPolicy(policy));
+  const traffic = {
+    set,
+    peers: one.queriesPeers && policies.length > 0 ? listPeerSets(one, edited, manifests) : [],
+    port: choosePeerPolicyPort(set, manifests.objects),
+    prometheusNamespace: one.prometheusNamespace,
+  };
+  const groups = groupRulesByOwners(name, listMissingRules(traffic, policies));
+  const results = groups.map((group) => formatPolicy(group, traffic));
+  const leftovers = all
+    .filter((policy) => getBaseName(policy) === name && isSameNamespace(policy, set))
+    .filter(({ metadata }) => !groups.some((group) => group.name === metadata.name))
+    .map(
+      ({ metadata }): Message => ({
         level: 'warning',
-        text: `the output no longer contains NetworkPolicy ${name}, which blocks the servers' traffic unless another NetworkPolicy allows it. To delete it, run`,
-        command: `kubectl delete networkpolicy ${quoteShellArgument(name)}${formatNamespaceFlag(set)}`,
-      },
-    ]);
-    return { text: '', messages: [...leftover, ...monitoring] };
-  }
-  const isolating = [...new Set(blocked.map(({ policy }) => policy))];
-  const policy = {
-    apiVersion: 'networking.k8s.io/v1',
-    kind: 'NetworkPolicy',
-    metadata: { name, namespace: set.metadata.namespace || undefined },
-    spec: {
-      podSelector: intersectSelectors([
-        getPodSelector(set),
-        ...isolating.map(({ spec }) => spec.podSelector),
-      ]),
-      policyTypes: blocked.map(({ direction }) => direction),
-      ...Object.fromEntries(
-        blocked.map(({ direction }) => [
-          RULE_FIELDS[direction],
-          [buildPeerRule(peers, direction, port)],
-        ]),
-      ),
-    },
-  };
-  const warning = `NetworkPolicy ${name} opens ${describePeerPath(port)}. Delete it before you remove NetworkPolicy ${formatNames(isolating)}, because on its own it would block the servers' traffic`;
+        text: `the output no longer contains NetworkPolicy ${metadata.name}, which blocks the servers' traffic unless another NetworkPolicy allows it. To delete it, run`,
+        command: `kubectl delete networkpolicy ${quoteShellArgument(metadata.name)}${formatNamespaceFlag(set)}`,
+      }),
+    );
   return {
-    text: formatDocument(policy, [`${warning}.`]),
-    messages: [...listMessagesAbout(formatObjectName(set), [warning]), ...monitoring],
+    text: results.map(({ text }) => text).join(''),
+    messages: [
+      ...listMessagesAbout(formatObjectName(set), [
+        ...results.flatMap(({ messages }) => messages),
+        ...leftovers,
+      ]),
+      ...warnAboutChartPolicy(set, others),
+      ...warnAboutBlockedMonitoring(traffic, others),
+    ],
   };
+}
+
+/** Only an object from a cluster has a UID, so the output for rendered manifests has no owner and works in any cluster. */
+function formatPolicy({ name, rules, owners }: RuleGroup, traffic: SidecarTraffic): InjectResult {
+  const { set } = traffic;
+  const references = owners.flatMap(({ metadata }) =>
+    metadata.uid ? { name: metadata.name, uid: metadata.uid } : [],
+  );
+  const podSelector = intersectSelectors([getPodSelector(set), owners[0]?.spec.podSelector]);
+  const policy = buildSeparatePolicy(
+    { name, namespace: set.metadata.namespace, podSelector, rules },
+    references,
+  );
+  const purpose = `NetworkPolicy ${name} opens ${describeRules(rules, traffic)}`;
+  const message: Message =
+    references.length > 0
+      ? createNote(
+          `${purpose}. Kubernetes deletes it together with NetworkPolicy ${formatNames(owners)}. That reference is valid only in this cluster, so follow "Commit a policy" in deploy/RECIPES.md for a repository`,
+        )
+      : {
+          level: 'warning',
+          text: `${purpose}. Delete it before you remove NetworkPolicy ${formatNames(owners)}, because on its own it would block the servers' traffic`,
+        };
+  return { text: formatDocument(policy, [`${message.text}.`]), messages: [message] };
 }
 
 /** The selectors all match the same pod template, so their labels cannot conflict. */

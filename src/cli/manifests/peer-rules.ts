@@ -1,35 +1,36 @@
 /**
- * Opens the path between the sidecars in the NetworkPolicies of the input. The rules go into an
+ * Opens the sidecar's port for the members and Prometheus in the NetworkPolicies of the input. The rules go into an
  * existing policy, so the tool that deploys the manifests also removes them without pruning.
  */
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
+import { AMBIENT_TUNNEL_PORT } from '../../model/mesh-advice.ts';
 import { matchesLabelSelector } from '../kubernetes/label-selector.ts';
 import {
-  DIRECTIONS,
-  type Direction,
   type NetworkPolicy,
   parseNetworkPolicies,
   RULE_FIELDS,
 } from '../kubernetes/network-policies.ts';
 import { tryParseJson } from '../kubernetes/objects.ts';
-import { CONTAINER_NAME } from '../kubernetes/pods.ts';
 import { applyObjectChanges } from './apply-changes.ts';
 import type { Manifests } from './declared-config.ts';
 import { type ManifestDocument, parseEditedDocument } from './documents.ts';
-import { formatObjectName, getPodSelector, isSameNamespace, type StatefulSet } from './manifest.ts';
+import { formatObjectName, isSameNamespace, type StatefulSet } from './manifest.ts';
 import { createNote, type Message } from './messages.ts';
 import {
   choosePeerPolicyPort,
-  describePeerPath,
-  findPoliciesBlockingPeers,
+  describeRules,
+  isChartPolicy,
+  listMissingRules,
+  type SidecarTraffic,
   selectsPodsOf,
   warnAboutBlockedMonitoring,
-  warnAboutBlockedPeers,
+  warnAboutChartPolicy,
+  warnAboutMissingRules,
 } from './network-policy.ts';
 import { listPeerSets } from './peer-sets.ts';
 import type { EditedSet } from './restarts.ts';
-import type { Json } from './sidecar.ts';
+import type { MissingRule } from './separate-policy.ts';
 import { revertAddedEntries } from './undo-changes.ts';
 import { readUndoRecord } from './undo-record.ts';
 import type { YamlPath } from './yaml/source.ts';
@@ -75,13 +76,18 @@ export function removePeerRules(
         (other) => !targets.includes(other) && selectsPodsOf(policy, other),
       );
       if (others.some((other) => readUndoRecord(other) !== null)) return [];
-      const entries = Object.values(RULE_FIELDS).flatMap((field) => {
-        const added = tryParseJson(record.rules?.[field] ?? '');
+      const found = Object.entries(record.rules ?? {}).flatMap(([key, json]) => {
+        const field = key === RULE_FIELDS.Egress ? key : RULE_FIELDS.Ingress;
+        const added = tryParseJson(json);
         const index = (policy.spec[field] ?? []).findLastIndex((rule) =>
           isDeepStrictEqual(rule, added),
         );
-        return index === -1 ? [] : [['spec', field, index]];
+        return index === -1 ? [] : [{ field, index }];
       });
+      // A removal shifts the later rules, so those go first.
+      const entries = found
+        .sort((a, b) => b.index - a.index)
+        .map(({ field, index }) => ['spec', field, index]);
       return [{ path, set, record, entries }];
     },
   );
@@ -102,58 +108,71 @@ export function addPeerRules(
     const targets = policies.flatMap(({ path, policy }) => {
       const addition = additions.get(policy);
       if (addition === undefined) return [];
-      const entries = Object.entries(addition.rules);
       // No rule has a name, so a path that ends with a name appends to the list.
-      const changes = entries.map(([field, value]) => ({
-        path: ['spec', field, CONTAINER_NAME],
-        value,
+      const changes = [...addition.rules.values()].map(({ direction, source, rule }) => ({
+        path: ['spec', RULE_FIELDS[direction], source],
+        value: rule,
       }));
       const rules = Object.fromEntries(
-        entries.map(([field, rule]) => [field, JSON.stringify(rule)]),
+        [...addition.rules].map(([key, { rule }]) => [key, JSON.stringify(rule)]),
       );
-      return [{ path, set: addition.set, changes, annotation: { rules } }];
+      return [{ path, set: addition.traffic.set, changes, annotation: { rules } }];
     });
     return { document, text: targets.length === 0 ? text : applyObjectChanges(text, targets) };
   });
   const after = results.flatMap(locatePolicies).map(({ policy }) => policy);
-  const notes = [...additions].map(([policy, { port }]) =>
-    createNote(`${formatObjectName(policy)}: opened ${describePeerPath(port)}`),
+  const notes = [...additions].map(([policy, { rules, traffic }]) =>
+    createNote(
+      `${formatObjectName(policy)}: opened ${describeRules([...rules.values()], traffic)}`,
+    ),
   );
   const warnings = edited.flatMap((one) => {
-    const { output, queriesPeers } = one;
-    const port = choosePeerPolicyPort(output, manifests.objects);
-    const peers = listPeerSets(one, edited, manifests);
+    const { output: set, queriesPeers, prometheusNamespace } = one;
+    const port = choosePeerPolicyPort(set, manifests.objects);
+    // In ambient mode, the servers need the same port as the sidecars.
+    const peers =
+      queriesPeers || port === AMBIENT_TUNNEL_PORT ? listPeerSets(one, edited, manifests) : [];
+    const traffic = { set, peers, port, prometheusNamespace };
     return [
-      ...warnAboutBlockedPeers(output, peers, queriesPeers, after, port),
-      ...warnAboutBlockedMonitoring(output, after, port),
+      ...warnAboutChartPolicy(set, after),
+      ...warnAboutMissingRules(
+        traffic,
+        queriesPeers,
+        after.filter((policy) => !isChartPolicy(policy)),
+      ),
+      ...warnAboutBlockedMonitoring(traffic, after),
     ];
   });
   return { drafts: results, messages: [...notes, ...warnings] };
 }
 
+/** Returns the rules to add to each policy, by their key in the undo record. */
 function planPeerRules(
-  policies: readonly NetworkPolicy[],
+  all: readonly NetworkPolicy[],
   edited: readonly EditedSet[],
   manifests: Manifests,
 ) {
+  const policies = all.filter((policy) => !isChartPolicy(policy));
   const additions = new Map<
     NetworkPolicy,
-    { set: StatefulSet; port: number; rules: Record<string, Json> }
+    { traffic: SidecarTraffic; rules: Map<string, MissingRule> }
   >();
-  for (const one of edited.filter(({ queriesPeers }) => queriesPeers)) {
+  for (const one of edited) {
+    const { input: set, queriesPeers, prometheusNamespace } = one;
     const members = listPeerSets(one, edited, manifests);
-    const port = choosePeerPolicyPort(one.input, manifests.objects);
-    for (const direction of DIRECTIONS) {
-      const policy = findPoliciesBlockingPeers(one.input, members, direction, policies, port).find(
+    const port = choosePeerPolicyPort(set, manifests.objects);
+    const traffic = { set, peers: queriesPeers ? members : [], port, prometheusNamespace };
+    for (const missing of listMissingRules(traffic, policies)) {
+      const policy = missing.isolating.find(
         (blocking) =>
           readUndoRecord(blocking) === null && selectsOnly(blocking, members, manifests),
       );
       if (policy === undefined) continue;
-      const rules = {
-        ...additions.get(policy)?.rules,
-        [RULE_FIELDS[direction]]: buildPeerRule(members, direction, port),
-      };
-      additions.set(policy, { set: one.input, port, rules });
+      const key = missing.source === 'members' ? RULE_FIELDS[missing.direction] : missing.source;
+      additions.set(policy, {
+        traffic,
+        rules: new Map(additions.get(policy)?.rules).set(key, missing),
+      });
     }
   }
   return additions;
@@ -189,15 +208,4 @@ function selectsOnly(
     .every(({ kind, metadata }) =>
       members.some((set) => set.kind === kind && set.metadata.name === metadata.name),
     );
-}
-
-export function buildPeerRule(
-  members: readonly StatefulSet[],
-  direction: Direction,
-  port: number,
-): Json {
-  const peers = members.map((set) => ({ podSelector: z.json().parse(getPodSelector(set)) }));
-  // The API server would add the protocol, and `--remove` would then no longer recognize the rule.
-  const ports = [{ port, protocol: 'TCP' }];
-  return { [direction === 'Ingress' ? 'from' : 'to']: peers, ports };
 }

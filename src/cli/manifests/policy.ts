@@ -14,15 +14,9 @@ import {
   formatAdmissionPolicy,
   resolveNamespace,
 } from './admission-policy.ts';
-import { listSidecarPrerequisiteWarnings } from './advice.ts';
 import { buildFitRules } from './fit.ts';
-import {
-  type Advice,
-  createNote,
-  type InjectResult,
-  listMessagesAbout,
-  type Message,
-} from './messages.ts';
+import { type Advice, type InjectResult, listMessagesAbout, type Message } from './messages.ts';
+import { adviseOnOperatorPolicy } from './operator-advice.ts';
 import type { AddSidecarOptions } from './options.ts';
 import { resolveSidecarSettings } from './plan.ts';
 import {
@@ -30,7 +24,6 @@ import {
   buildVolumes,
   type EnvOverrides,
   POD_SPEC_PATH,
-  SIDECAR_HTTP_PORT,
   SIDECAR_POD_LABEL,
   SIDECAR_POD_LABEL_PATH,
   SIDECAR_USER_ID,
@@ -126,7 +119,9 @@ export function hasSupportedOperatorResource(objects: readonly unknown[]): boole
 function adviseOnOperator(resource: CustomResource): Advice {
   const operator = findOperator(resource);
   if (operator !== undefined) {
-    return `the ${operator.operator} operator creates its ${operator.profile} pods, so the input has no StatefulSet to change. \`inject --policy\` prints a MutatingAdmissionPolicy that adds the sidecar to these pods (Kubernetes 1.36 and newer)`;
+    const field =
+      operator.containersField ?? "the resource's field for additional containers, if it has one";
+    return `the ${operator.operator} operator creates its ${operator.profile} pods, so the input has no StatefulSet to change. \`inject --policy\` prints a MutatingAdmissionPolicy that adds the sidecar to these pods (Kubernetes 1.36 and newer). With any release of Kubernetes, you can put the sidecar into ${field}, as "Operators" in deploy/RECIPES.md describes`;
   }
   return (
     UNSUPPORTED_OPERATOR_KINDS.test(resource.kind) &&
@@ -174,7 +169,12 @@ export function generateOperatorPolicies(
     // explicit user ID so that it does not inherit that user.
     const plan = resolveSidecarSettings(title, operator.profile, options, members, SIDECAR_USER_ID);
     text += formatPolicy(resource, operator, plan);
-    messages.push(...listMessagesAbout(title, adviseOnPolicy(operator, plan)));
+    messages.push(
+      ...listMessagesAbout(
+        title,
+        adviseOnOperatorPolicy(resource, operator, plan, options.prometheusNamespace),
+      ),
+    );
   }
   if (text !== '') return { text, messages };
   const supported = OPERATORS.map(({ operator, kind }) => `${kind} (${operator})`);
@@ -182,22 +182,6 @@ export function generateOperatorPolicies(
     `--policy: ${source} has no StatefulSet, and it has no resource of a supported operator: ${supported.join(', ')}`,
     objects,
   );
-}
-
-function adviseOnPolicy(operator: OperatorKind, plan: SidecarPlan): readonly Advice[] {
-  return [
-    createNote(
-      `after you apply this admission policy, it adds the quorum-probe sidecar (profile ${operator.profile}) to each new pod that the ${operator.operator} operator creates for a voting member. The policy requires Kubernetes 1.36 or newer`,
-    ),
-    'a sidecar that cannot start keeps its pod unready, and a ResourceQuota may reject the larger pod. Check that the sidecar image can be pulled, apply the policy, and then delete one pod at a time. Wait until each member has rejoined the quorum before you delete the next pod',
-    plan.gate &&
-      'with --gate, a pod is not ready while its member has no quorum. The policy only changes pods, so it cannot set minReadySeconds or control the order of restarts',
-    plan.uid === SIDECAR_USER_ID &&
-      `the sidecar runs as uid ${SIDECAR_USER_ID}. On OpenShift, which rejects a fixed uid, add --run-as-user=none`,
-    operator.createsNetworkPolicy === true &&
-      `by default the ${operator.operator} operator creates a NetworkPolicy that blocks port ${SIDECAR_HTTP_PORT}, so neither Prometheus nor the other pods can reach the quorum-probe sidecar. To open the port, set networkPolicy.enabled in the quorum-probe Helm chart`,
-    ...listSidecarPrerequisiteWarnings(plan),
-  ];
 }
 
 function deriveOverrides(

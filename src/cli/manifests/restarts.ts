@@ -34,6 +34,7 @@ export interface EditedSet {
   readonly needsQuorumCheck: boolean;
   /** Whether the sidecars of the output query each other. */
   readonly queriesPeers: boolean;
+  readonly prometheusNamespace?: string | undefined;
   /** The options for the login, which the printed commands repeat. */
   readonly login: LoginOptions;
 }

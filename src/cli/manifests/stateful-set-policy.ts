@@ -86,6 +86,7 @@ function generatePolicy(
     ensemble: plan,
     needsQuorumCheck: false,
     queriesPeers: plan.ask.includes('peers'),
+    prometheusNamespace: options.prometheusNamespace,
     login: plan,
   };
   if (plan.gate) assertGatePrerequisites(target, changes, manifests);

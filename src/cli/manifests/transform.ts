@@ -120,6 +120,7 @@ export function addSidecars(
     ensemble: plan,
     needsQuorumCheck: !plan.gate && hasMajority(plan.profile),
     queriesPeers: plan.ask.includes('peers'),
+    prometheusNamespace: options.prometheusNamespace,
     login: plan,
   }));
   return { text: result, messages, edited };

@@ -51,7 +51,7 @@ const undoRecordSchema = z.strictObject({
    * `inject` compares these values with the current values to detect and keep the user's edits.
    */
   said: z.record(z.string(), z.string()).optional(),
-  /** The rules that `inject` appended to a NetworkPolicy's `ingress` and `egress`, as JSON. */
+  /** The rules that `inject` appended to a NetworkPolicy's `ingress` and `egress`, as JSON. The ingress rule for Prometheus has the key `prometheus`. */
   rules: z.record(z.string(), z.string()).optional(),
 });
 

@@ -103,6 +103,9 @@ function parseAddOptions(written: RawSettings, version: string): AddSidecarOptio
   return {
     kind: 'add',
     namespace,
+    ...(options.prometheusNamespace !== null && {
+      prometheusNamespace: options.prometheusNamespace,
+    }),
     settings,
     resourceOverrides:
       sidecarResources === null

@@ -37,7 +37,7 @@ for (const [spec, directions, blocksScrapes] of CASES) {
     const text = `${SET}---\napiVersion: networking.k8s.io/v1\nkind: NetworkPolicy\nmetadata: {name: a}\nspec: {${spec}}\n`;
     const warnings = listWarnings(text).join('\n');
     assert.equal(warnings.includes('Prometheus'), blocksScrapes);
-    const fix = /echo '(.*)'/.exec(warnings)?.[1] ?? '{}';
+    const fix = /go-template='(.*)'/.exec(warnings)?.[1] ?? '{}';
     assert.deepEqual(JSON.parse(fix).spec?.policyTypes ?? [], directions);
     assert.deepEqual(listWarnings(`${text}---\n${fix}`), []);
   });
@@ -85,6 +85,11 @@ spec:
   policyTypes: [Ingress, Egress]
 `;
 const MONITOR = ['--statefulset=zk', '--ask=server,peers'];
+const PROMETHEUS = '--prometheus-namespace=monitoring';
+const SCRAPE_RULE = {
+  from: [{ namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': 'monitoring' } } }],
+  ports: [{ port: 4888, protocol: 'TCP' }],
+};
 
 function parseObjects(text: string) {
   return parseAllDocuments(text).map((document) => document.toJS());
@@ -112,6 +117,15 @@ for (const rules of [
     assert.equal(runInject(text, ...MONITOR).text, text);
     assert.equal(runInject(text).text, runInject(input).text);
     assert.equal(runInject(text, '--remove').text, input);
+
+    const scraped = runInject(text, ...MONITOR, PROMETHEUS);
+    assert.deepEqual(parseObjects(scraped.text)[2].spec.ingress, [
+      ...parseObjects(text)[2].spec.ingress,
+      SCRAPE_RULE,
+    ]);
+    assert.doesNotMatch(scraped.report.join(), /Prometheus/);
+    assert.equal(runInject(scraped.text, ...MONITOR, PROMETHEUS).text, scraped.text);
+    assert.equal(runInject(scraped.text, '--remove').text, input);
   });
 }
 
@@ -149,4 +163,86 @@ test('monitoring changes no Service, immutable field or readiness check', () => 
   assert.deepEqual(template.spec.containers[0], before.template.spec.containers[0]);
   assert.equal(template.spec.containers[1].readinessProbe, undefined);
   assert.deepEqual(parseObjects(runInject(MEMBERS, ...MONITOR).text)[1].spec.template, template);
+});
+
+const OPEN = MEMBERS.slice(0, MEMBERS.lastIndexOf('---'));
+
+function formatLivePolicy(name: string, spec: string): string {
+  return `---\napiVersion: networking.k8s.io/v1\nkind: NetworkPolicy\nmetadata: {name: ${name}, uid: uid-${name}}\nspec: {${spec}}\n`;
+}
+
+const CHART_POLICY = formatLivePolicy(
+  'quorum-probe',
+  'podSelector: {matchLabels: {quorum-probe: observed}}, ingress: [{ports: [{port: 4888}]}]',
+);
+
+function generateNetworkPolicies(input: string) {
+  return parseObjects(runInject(input, '--policy', ...MONITOR, PROMETHEUS).text).filter(
+    ({ kind }) => kind === 'NetworkPolicy',
+  );
+}
+
+test('pods that are open get no NetworkPolicy', () => {
+  const input = OPEN + formatLivePolicy('web', 'podSelector: {matchLabels: {app: web}}');
+  assert.deepEqual(generateNetworkPolicies(input), []);
+  assert.equal(runInject(input, ...MONITOR, PROMETHEUS).text, runInject(input, ...MONITOR).text);
+});
+
+test('a separate policy is owned only by policies that isolate all its directions', () => {
+  const ingress = formatLivePolicy('in', 'policyTypes: [Ingress]');
+  for (const [policies, ...expected] of [
+    [ingress + CHART_POLICY, 'Ingress: uid-in'],
+    [ingress + formatLivePolicy('too', ''), 'Ingress: uid-in,uid-too'],
+    [
+      ingress + formatLivePolicy('both', 'policyTypes: [Ingress, Egress]'),
+      'Ingress,Egress: uid-both',
+    ],
+    [
+      ingress + formatLivePolicy('out', 'policyTypes: [Egress]'),
+      'Ingress: uid-in',
+      'Egress: uid-out',
+    ],
+  ]) {
+    const output = generateNetworkPolicies(OPEN + policies);
+    assert.deepEqual(
+      output.map(
+        ({ spec, metadata }) =>
+          `${spec.policyTypes}: ${metadata.ownerReferences.map(({ uid }: { uid: string }) => uid)}`,
+      ),
+      expected,
+    );
+    assert.deepEqual(output[0].spec.ingress.at(-1), SCRAPE_RULE);
+    const applied = output.map((one) => `---\n${JSON.stringify(one)}\n`).join('');
+    assert.deepEqual(generateNetworkPolicies(OPEN + policies + applied), output);
+  }
+});
+
+test('the policy for rendered manifests refers to no cluster', () => {
+  assert.deepEqual(
+    generateNetworkPolicies(MEMBERS).map(({ metadata }) => metadata),
+    [{ name: 'zk-quorum-probe-peers' }],
+  );
+});
+
+test('Prometheus gets a rule unless an existing one admits its namespace', () => {
+  for (const [rule, count] of [
+    ['{}', 0],
+    ['{from: [{namespaceSelector: {}}]}', 0],
+    ['{from: [{podSelector: {}}]}', 1],
+  ] as const)
+    assert.equal(
+      generateNetworkPolicies(OPEN + formatLivePolicy('a', `ingress: [${rule}]`)).length,
+      count,
+      rule,
+    );
+});
+
+test("warns if the monitoring chart's policy would isolate open pods", () => {
+  for (const mode of [[], ['--policy']]) {
+    assert.match(runInject(OPEN + CHART_POLICY, ...mode).report.join(), /will close all ports/);
+    assert.doesNotMatch(
+      runInject(MEMBERS + CHART_POLICY, ...mode).report.join(),
+      /will close all ports/,
+    );
+  }
 });

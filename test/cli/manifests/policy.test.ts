@@ -178,7 +178,7 @@ test("uses Strimzi's next-node-ids and warns about its NetworkPolicy", () => {
   );
   const { given, report } = generatePolicy(strimzi(annotated));
   assert.deepEqual(given['MEMBERS']?.match(/\d+/g), ['7', '100', '101']);
-  assert.match(report.join(), /networkPolicy\.enabled/);
+  assert.match(report.join(), /kubectl get \S+ \S+-network-policy-kafka .*ownerReferences/);
 });
 
 test('a SolrCloud gets a policy only if it provides its own ZooKeeper', () => {
@@ -188,4 +188,23 @@ test('a SolrCloud gets a policy only if it provides its own ZooKeeper', () => {
   assert.deepEqual(labels, { app: 'x-solrcloud-zookeeper', kind: 'ZookeeperMember' });
   assert.equal(given['MEMBERS'], 'x-solrcloud-zookeeper-0.x-solrcloud-zookeeper-headless');
   assert.throws(() => generatePolicy(buildSolr('connectionInfo: {chroot: /}')), /no resource/);
+});
+
+test("the advice for an operator's pods checks the quorum instead of deleting them", () => {
+  const pravega =
+    'apiVersion: zookeeper.pravega.io/v1beta1\nkind: ZookeeperCluster\nmetadata: {name: zk, namespace: data}\n';
+  const advise = (...args: string[]) => runInject(pravega, ...args).report.join('\n');
+  assert.match(
+    advise('--policy'),
+    /out of DNS.*Add --ask.*rollout statefulset\/zk -n data --restart$/s,
+  );
+  assert.doesNotMatch(advise('--policy', '--ask=server,peers,envoy'), /Add --ask|delete one pod/);
+  assert.match(advise(), /spec\.containers/);
+});
+
+test("the gate comes with a warning about OnDelete under RabbitMQ's operator", () => {
+  const input =
+    'apiVersion: rabbitmq.com/v1beta1\nkind: RabbitmqCluster\nmetadata: {name: mq}\nspec: {replicas: 3, override: {statefulSet: {spec: {updateStrategy: {type: OnDelete}}}}}\n';
+  assert.match(runInject(input, '--policy', '--gate').report.join(), /ReconcileSuccess/);
+  assert.doesNotMatch(runInject(input, '--policy').report.join(), /ReconcileSuccess/);
 });
