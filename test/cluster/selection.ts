@@ -30,6 +30,7 @@ const NODE_ONLY = [
   'drills-installed.test.ts',
   'drills-upgraded.test.ts',
   'dual-stack.test.ts',
+  'network-policies.test.ts',
   'nodes.test.ts',
   'simulation.test.ts',
 ];

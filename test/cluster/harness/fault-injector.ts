@@ -20,6 +20,12 @@ export interface FaultInjector {
    * undoes it.
    */
   dropPackets(namespace: string, from: string, to: string): Promise<() => Promise<void>>;
+  /** Acts like a NetworkPolicy that allows only the sidecar's port. Returns a function that undoes it. */
+  blockNewConnections(
+    namespace: string,
+    pod: string,
+    action: 'DROP' | 'REJECT',
+  ): Promise<() => Promise<void>>;
   /** Limits the traffic to a pod to a `tc` rate. Returns a function that removes the limit. */
   limitBandwidth(namespace: string, pod: string, rate: string): Promise<() => Promise<void>>;
 }
@@ -55,9 +61,9 @@ async function createFaultInjector(): Promise<FaultInjector> {
     const id = listContainerStatuses(pod).find((status) => status.name === container)?.containerID;
     await onNode(pod.spec.nodeName, buildSignalScript(id?.replace(/^.*:\/\//, '') ?? '', signal));
   };
-  const drop = async (node: string | undefined, rules: readonly string[]) => {
+  const drop = async (node: string | undefined, rules: readonly string[], action = 'DROP') => {
     const all = (how: '--insert' | '--delete') =>
-      onNode(node, rules.map((rule) => buildIptablesCommand(how, rule)).join(' && '));
+      onNode(node, rules.map((rule) => buildIptablesCommand(how, rule, action)).join(' && '));
     const heal = async () => {
       if (open.delete(heal)) await all('--delete');
     };
@@ -95,6 +101,16 @@ async function createFaultInjector(): Promise<FaultInjector> {
       });
       return await drop(spec.nodeName, rules);
     },
+    async blockNewConnections(victim, name, action) {
+      const { spec, status } = await getPod(victim, name);
+      // The kernel limits the rate of ICMP errors, but not that of resets.
+      const target = action === 'REJECT' ? 'REJECT --reject-with tcp-reset' : action;
+      return await drop(
+        spec.nodeName,
+        [`--destination ${status.podIP ?? ''} --protocol tcp --syn ! --dport 4888`],
+        target,
+      );
+    },
     async dropPackets(victim, from, to) {
       const [sender, receiver] = await Promise.all([getPod(victim, from), getPod(victim, to)]);
       const rule = `--source ${sender.status.podIP ?? ''} --destination ${receiver.status.podIP ?? ''}`;
@@ -107,8 +123,8 @@ let injector: Promise<FaultInjector> | undefined;
 
 const NODE = 'nsenter --target 1 --mount --net --';
 
-function buildIptablesCommand(how: string, rule: string): string {
-  return `${NODE} iptables --wait ${how} FORWARD ${rule} --jump DROP`;
+function buildIptablesCommand(how: string, rule: string, action: string): string {
+  return `${NODE} iptables --wait ${how} FORWARD ${rule} --jump ${action}`;
 }
 
 /** Finds the container's PID 1 by the last number of its `NSpid` line. */
