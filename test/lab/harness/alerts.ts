@@ -21,8 +21,10 @@ const FIRES_MS = 100_000;
 const RESOLVES_MS = 100_000;
 const POLL_MS = 500;
 const FIRING = 'ALERTS{alertstate="firing"}';
-/** The repairs can cause four elections between them, and that alert then rightly fires for 15 minutes. */
-const FIRING_FOR_FAULT = 'ALERTS{alertstate="firing",alertname!="QuorumLeaderFlapping"}';
+const FLAPPING = 'QuorumLeaderFlapping';
+const FIRING_FOR_FAULT = `ALERTS{alertstate="firing",alertname!="${FLAPPING}"}`;
+/** The repairs of these ensembles can have caused four elections, and that alert then rightly fires for 15 minutes. */
+const repairedEnsembles = new WeakSet<Ensemble>();
 
 /**
  * Injects a fault, waits for the expected alerts, repairs the fault, and waits until all alerts
@@ -50,8 +52,14 @@ export async function runAlertScenario(
     missing = fires.filter((name) => !names.includes(name));
   }
   try {
+    if (!repairedEnsembles.has(ensemble))
+      assert.ok(
+        !(await queryAlerts(prometheus)).includes(FLAPPING),
+        `${FLAPPING} fired before the first repair`,
+      );
     if (missing.length === 0) await during?.();
   } finally {
+    repairedEnsembles.add(ensemble);
     await repair();
     await waitUntilSettled(ensemble);
   }
