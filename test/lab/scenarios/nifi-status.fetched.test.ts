@@ -5,7 +5,7 @@ import { type Ensemble, startEnsemble, waitUntilHealthy } from '../harness/ensem
 import { getMember } from '../harness/members.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
 import { hasFinding } from '../harness/watch.ts';
-import { fetchManagedNifi, findNodeRoles } from '../systems/nifi/nifi.ts';
+import { fetchManagedNifi, findNodeRoles, PORTS } from '../systems/nifi/nifi.ts';
 import { readStopDecision, waitForStopDecision } from './shared/stop-decisions.ts';
 import { expectToStayReady } from './shared/system-scenarios.ts';
 
@@ -19,17 +19,37 @@ describe('three nodes of NiFi with a management server', { skip }, () => {
   });
   after(() => ensemble.stop());
 
+  // An isolated coordinator can be replaced before a status request waits for it. Here it keeps its role.
+  it('stay ready and hold stops while the status request waits for the coordinator', async () => {
+    await waitUntilHealthy(ensemble);
+    const { coordinator, other } = await findNodeRoles(ensemble);
+    const member = getMember(ensemble, other);
+    await waitForStopDecision(member, /^allowed/);
+    const block = await ensemble.fabric.blockPort(
+      member.pod,
+      getMember(ensemble, coordinator).pod,
+      PORTS.web,
+    );
+    try {
+      const stayed = expectToStayReady(ensemble, [member], 45_000);
+      await ensemble.watch.until(
+        'the status request has timed out',
+        45_000,
+        (states) => states[other]?.report?.quorum.evidence === 'none',
+      );
+      assert.match(await readStopDecision(member), /^held/);
+      await stayed();
+    } finally {
+      await block.heal();
+    }
+  });
+
   it('stay ready and hold stops while the coordinator is isolated, which stays unready', async () => {
     await waitUntilHealthy(ensemble);
     const { coordinator, other, third } = await findNodeRoles(ensemble);
     const others = [other, third].map((index) => getMember(ensemble, index));
     await waitForStopDecision(getMember(ensemble, other), /^allowed/);
     const stayed = expectToStayReady(ensemble, others, 45_000);
-    const timedOut = ensemble.watch.when(
-      other,
-      30_000,
-      ({ report }) => report?.quorum.evidence === 'none',
-    );
     const partition = await ensemble.fabric.isolate(getMember(ensemble, coordinator).pod);
     try {
       await ensemble.watch.until(
@@ -41,7 +61,6 @@ describe('three nodes of NiFi with a management server', { skip }, () => {
       assert.match(await readStopDecision(getMember(ensemble, other)), /^held/);
       await stayed();
       assert.equal(await becameReady, null, 'the isolated node must stay unready');
-      assert.notEqual(await timedOut, null, 'the status request must have timed out');
     } finally {
       await partition.heal();
     }

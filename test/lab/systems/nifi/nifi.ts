@@ -13,7 +13,7 @@ import { fetchJdk, type Jdk } from '../openjdk/openjdk.ts';
 const VERSION = '1.28.1';
 const MANAGEMENT_VERSION = '2.6.0';
 const HEAP = ['-Xms48m', '-Xmx256m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1'];
-const PORTS = { web: 8080, protocol: 11443, zookeeper: 2181 } as const;
+export const PORTS = { web: 8080, protocol: 11443, zookeeper: 2181 } as const;
 const PROVIDERS = 'org.apache.nifi.controller.state.providers';
 
 /**
