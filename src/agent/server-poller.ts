@@ -80,7 +80,8 @@ export function createServerPoller({
     // A server that expects TLS only closes the connection, which gives `unknown`. If the status was
     // readable before, the settings are right and the failure may end at any time.
     const isRejected =
-      status.state === 'unauthorized' || (status.state === 'unknown' && !wasReadable);
+      status.state === 'unauthorized' ||
+      (status.state === 'unknown' && !wasReadable && status.connectionRefusal === undefined);
     const unchangedMs = atMs - changedAtMs;
     return isRejected && unchangedMs >= BACKOFF.afterMs
       ? Math.min(unchangedMs / 2, BACKOFF.maxMs)

@@ -13,6 +13,8 @@ export const FINDING_REMEDIES = {
     'Wait until the server has started. If it already runs, correct `--members-file`, or mount its volume at that path.',
   'multiple-writers':
     'Stop all client writes, and back up the data of each of these servers before you restart or reconfigure anything. A server that joins another one discards its own writes. The runbook section QuorumTwoLeaders has the steps.',
+  'accepts-writes-alone':
+    "Stop the client writes and back up this server's data before you restore or reconnect the other members. The server can discard the writes that it has accepted alone when it rejoins them.",
   'ztunnel-down':
     "Find the ztunnel on this pod's node with `kubectl get pods -A -l app=ztunnel -o wide`, and read its state and its log. If it does not recover, delete that ztunnel pod. A restart of the member does not help.",
   'client-port-closed':
@@ -58,6 +60,10 @@ export const FINDING_REMEDIES = {
     'Find the client that holds the connections, and close them or raise the limit. Do not restart the server first, because the clients would connect again.',
   'replication-broken':
     "Do not restart the primary. Read the log of each replica's data server, and compare the primary that it follows and its replication password with those of the others.",
+  'no-failover-candidate':
+    'Do not restart the primary. Start or repair a replica, and make sure that the voters can reach it at the address that they list.',
+  'former-voters':
+    'Check that the primary and all current members are running. Then make the voters forget the former ones.',
   'mesh-path-failed':
     "Undo the latest change to the mesh resources and network policies that apply to the members (NOTE). They can be in the members' namespace or in the mesh's own. Restart no member until this finding has cleared.",
   'election-port-blocked':

@@ -63,6 +63,17 @@ export const FINDING_CODES = [
     traits: ['changes-files', 'discards-writes'],
   },
   {
+    code: 'accepts-writes-alone',
+    severity: 'critical',
+    // A primary can lose its peers briefly while they restart. A standalone server is reported at once.
+    forMs: 30_000,
+    isTimedByDetector: true,
+    alerts: ['QuorumCriticalFinding'],
+    writes: WRITES_CONTINUE,
+    role: 'cause',
+    traits: ['changes-files', 'discards-writes'],
+  },
+  {
     code: 'ztunnel-down',
     severity: 'critical',
     forMs: 0,
@@ -301,6 +312,24 @@ export const FINDING_CODES = [
     role: 'last-step',
   },
   {
+    code: 'no-failover-candidate',
+    severity: 'warning',
+    // After a start or a failover, the replicas must sync, and the voters ask for them only every 10 s.
+    forMs: 45_000,
+    alerts: ['QuorumWarningFinding'],
+    writes: WRITES_CONTINUE,
+    role: 'cause',
+  },
+  {
+    code: 'former-voters',
+    severity: 'warning',
+    // The delay lets a start script make the voters forget a replaced pod.
+    forMs: 30_000,
+    alerts: ['QuorumWarningFinding'],
+    writes: WRITES_CONTINUE,
+    role: 'cause',
+  },
+  {
     code: 'quorum-at-risk',
     severity: 'warning',
     forMs: 0,
@@ -464,7 +493,7 @@ export const FINDING_CODES = [
     severity: 'warning',
     forMs: 0,
     alerts: ['QuorumWarningFinding'],
-    writes: WRITES_CONTINUE,
+    writes: { fails: 'on-all-members', reason: 'connections-refused' },
     role: 'cause',
   },
   {

@@ -201,6 +201,11 @@ const advice = z
         .describe(
           'Sentences that say how to read and correct the primary that a voter names, if the voters watch separate data servers.',
         ),
+      announceReplica: sentence
+        .optional()
+        .describe(
+          'Sentences that say how to correct the address at which the voters look for a replica.',
+        ),
       rejectedLogin: sentence
         .optional()
         .describe('Sentences that say which kind of user the status request needs.'),

@@ -32,11 +32,13 @@ export const redisSentinel: Profile = {
       'sentinel monitor in sentinel.conf; sentinels learn of each other through the master',
     ...DEFAULT_TROUBLESHOOTING_HINTS,
     staleAddress:
-      'Run SENTINEL RESET MASTER-NAME on one sentinel at a time to remove old addresses. Set resolve-hostnames and announce-hostnames to yes to use DNS names instead.',
+      'Run SENTINEL RESET MASTER-NAME on one sentinel at a time, 30 s apart, to remove old addresses. Set resolve-hostnames and announce-hostnames to yes to use DNS names instead.',
     withoutQuorum: 'No sentinel can start a failover; the Redis servers keep running.',
     rejectedLogin: `${ACCEPT_NEW_PASSWORD} Each sentinel also needs \`SENTINEL SET MASTER-NAME auth-pass NEW\` and, if the sentinels have that password too, \`SENTINEL CONFIG SET sentinel-pass NEW\`. If Sentinel and Redis have different passwords, create one ACL user on both, and use that login.`,
     rejoinPrimary:
       'SENTINEL GET-MASTER-ADDR-BY-NAME MASTER-NAME prints it. On a sentinel that names the wrong one, run SENTINEL REMOVE and then SENTINEL MONITOR with the right address and the former settings. If its Redis server has taken writes as a master, back it up first.',
+    announceReplica:
+      "The sentinels learn that address from the master. Behind a mesh proxy or NAT, set replica-announce-ip on each Redis server to its pod's own address or name.",
     acceptWorkAgain: ACCEPT_WRITES_AGAIN,
   },
   ownWord: null,

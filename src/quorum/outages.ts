@@ -1,6 +1,9 @@
 /** Keeps the time of the two conditions that page, so that the alerting rules need no state of their own. */
+
 import type { OutageReason } from '../model/outage-reasons.ts';
+import { holdsShards } from '../model/profile.ts';
 import type { Evaluation } from './evaluation.ts';
+import { getFreshServerStatus } from './local/server-faults.ts';
 import { IDLE_OUTAGE_TIMER, type OutageTimer, updateOutageTimer } from './outage-timer.ts';
 
 export interface Outages {
@@ -22,17 +25,30 @@ export function updateOutages(
   blockedBy: OutageReason | null,
 ): Outages {
   const { nowMs } = evaluation.observation;
+  // A member that names the reason is not cut off, even if the fault keeps it from serving.
+  const isQuorumLost = blockedBy === null && seesNoQuorum(evaluation, everInQuorum);
   return {
-    quorum: updateOutageTimer(outages.quorum, nowMs, seesNoQuorum(evaluation, everInQuorum)),
+    quorum: updateOutageTimer(outages.quorum, nowMs, isQuorumLost),
     writes: updateOutageTimer(outages.writes, nowMs, blockedBy !== null),
     reason: blockedBy ?? outages.reason,
   };
 }
 
-function seesNoQuorum({ quorumStatus, size, peers }: Evaluation, everInQuorum: boolean): boolean {
-  // A stopped server says nothing about the other members, which may not have a sidecar yet.
-  if (quorumStatus.role === 'absent') return size === 1;
+function seesNoQuorum(evaluation: Evaluation, everInQuorum: boolean): boolean {
+  const { quorumStatus, size, peers } = evaluation;
+  // A stopped or blocked server says nothing about the other members, which may not have a sidecar yet.
+  if (quorumStatus.role === 'absent' || isShardServerBlocked(evaluation)) return size === 1;
   if (quorumStatus.inQuorum.kind !== 'unknown') return quorumStatus.inQuorum.kind === 'out';
   // A member that has lost peers and can no longer confirm its quorum must not stay silent.
   return everInQuorum && peers.some(({ status }) => status !== 'linked' && status !== 'unknown');
+}
+
+/** A server that loads its shard or runs a long script does not report on its cluster. */
+function isShardServerBlocked({ settings, observation }: Evaluation): boolean {
+  const status = getFreshServerStatus(observation)?.status;
+  return (
+    holdsShards(settings.profile.quorum) &&
+    status?.state === 'not-serving' &&
+    status.replication === undefined
+  );
 }

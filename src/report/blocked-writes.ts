@@ -22,18 +22,22 @@ export function findBlockedWrites(
   const effects = listWriteEffects(evaluation, findings).filter(
     (effect) => effect.fails !== 'never',
   );
-  const blocking = effects.find(({ fails, reason }) => {
-    if (fails === 'on-writer') return isOnlyWriter(evaluation, evaluation.quorumStatus);
-    return fails === 'always' || isSharedByAllMembers(evaluation, reason);
-  });
+  const { observation, quorumStatus } = evaluation;
+  const status = getFreshServerStatus(observation)?.status;
+  // If every server locks its sidecar out, the writer is among them, although no sidecar knows which one it is.
+  const isRoleUnknown = (status?.replication?.role ?? status?.state) === 'unknown';
+  const memberFaults = effects.flatMap(({ fails, reason }) =>
+    fails === 'on-all-members' || (fails === 'on-writer' && isRoleUnknown) ? reason : [],
+  );
+  const blocking = effects.find(
+    ({ fails, reason }) =>
+      fails === 'always' ||
+      (fails === 'on-writer' && isOnlyWriter(evaluation, quorumStatus)) ||
+      (memberFaults.includes(reason) && isSharedByAllMembers(evaluation, reason)),
+  );
   return {
-    reason:
-      blocking === undefined || isCutOff(evaluation, evaluation.quorumStatus)
-        ? null
-        : blocking.reason,
-    memberFaults: effects.flatMap(({ fails, reason }) =>
-      fails === 'on-all-members' ? reason : [],
-    ),
+    reason: blocking === undefined || isCutOff(evaluation, quorumStatus) ? null : blocking.reason,
+    memberFaults: [...new Set(memberFaults)],
   };
 }
 

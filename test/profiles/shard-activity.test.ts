@@ -38,9 +38,16 @@ for (const system of ['elasticsearch', 'opensearch']) {
     ['the response is not JSON', '200 <html>', /returned/],
   ] as const) {
     test(`${system} serves but must not stop if ${situation}`, async (t) => {
-      const { state, warning, stopRisk, unreadStopRisk } = await queryWithHealth(t, system, health);
+      const {
+        state,
+        warning,
+        stopRisk,
+        unreadStopRisk,
+        isStopRiskRoutine = false,
+      } = await queryWithHealth(t, system, health);
       assert.deepEqual([state, warning], ['serving', null]);
       assert.match(stopRisk ?? unreadStopRisk ?? '', risk);
+      assert.equal(isStopRiskRoutine, situation === 'shards relocate');
     });
   }
 }

@@ -542,3 +542,27 @@
   do: Copy the rollout Job's Role again, which now lists Services and EndpointSlices. Without those permissions, the Job says what it has not checked and continues.
   gone: []
   after: 0.7.0
+- what: "`quorum_probe_primary` is 0 for a Redis master that is loading or rejects writes, and for a server with `--ensemble-size 1`."
+  wasWrong: A successful failover and independent servers paged as a split brain.
+  why: Only servers that accept the same writes can diverge.
+  do: To find a Redis master regardless of its state, read `quorum.dataServer.role` in the report.
+  gone: []
+  after: 0.7.0
+- what: The finding `split-brain-risk` compares only the voter lists that running servers or `--members-file` state.
+  wasWrong: An outdated `--replicas` paged although the servers agreed.
+  why: A sidecar's configuration is not its server's voter list.
+  do: Use `--ask server` or `--members-file`, and upgrade all sidecars of an ensemble before you resize it.
+  gone: []
+  after: 0.7.0
+- what: With `--ask peers`, a standalone member without a second writer has the finding `accepts-writes-alone` instead of `multiple-writers`.
+  wasWrong: The finding named several writers although there was one.
+  why: A single writer needs a backup and then the usual repair.
+  do: If a rule of your own selects `multiple-writers`, add the new code.
+  gone: []
+  after: 0.7.0
+- what: Exhausted file descriptors and a lost shard of a Redis Cluster set `quorum_probe_writes_failing` instead of `quorum_probe_quorum_lost`.
+  wasWrong: The page reported a missing majority although most voters were connected.
+  why: The reason selects the remedy.
+  do: Route QuorumWritesFailing to the same receiver as QuorumLost.
+  gone: []
+  after: 0.7.0

@@ -78,7 +78,90 @@ function serveShard(self: number, state: 'serving' | 'not-serving', voters = 3) 
   return { status: createServerStatus(state, { members }) };
 }
 
+/** A pod whose sentinel has stopped beside a master that rejects writes. */
+function stopSentinel(problem: string | null) {
+  const status = createServerStatus('unknown', {
+    ...OOM,
+    replication: { role: 'primary', problem },
+  });
+  return { status, rows: [listens('*:6379')] };
+}
+
+function loadMaster(isNamedPrimary: boolean) {
+  const replication = { role: 'primary', problem: null, group: 'main', isNamedPrimary } as const;
+  return serveSentinel('primary', {}, { refusal: 'loading', replication });
+}
+
+const NO_SIDECAR = { hasNoSidecar: true };
+const LOCKS_SIDECAR_OUT = { status: createServerStatus('unknown', AT_MAXCLIENTS) };
+
 const STATES: readonly (readonly [string, typeof etcd, Pods, string | undefined])[] = [
+  [
+    'a master that cannot save',
+    redisSentinel,
+    [serveSentinel('primary', {}, { refusal: 'save-failed' }), REPLICA, REPLICA],
+    'save-failed',
+  ],
+  [
+    'a master with too few replicas',
+    redisSentinel,
+    [serveSentinel('primary', {}, { refusal: 'replicas-missing' }), REPLICA, REPLICA],
+    'replicas-missing',
+  ],
+  [
+    'a loading master beside a stray one',
+    redisSentinel,
+    [loadMaster(true), MASTER, REPLICA],
+    'no-primary',
+  ],
+  [
+    'a loading master that its sentinel has replaced',
+    redisSentinel,
+    [loadMaster(false), NO_SIDECAR, NO_SIDECAR],
+    undefined,
+  ],
+  [
+    'a full master without its sentinel',
+    redisSentinel,
+    [stopSentinel(null), NO_SIDECAR, NO_SIDECAR],
+    'memory-full',
+  ],
+  [
+    'the only master without its sentinel or a synced replica',
+    redisSentinel,
+    [stopSentinel('has no replica'), REPLICA, REPLICA],
+    'memory-full',
+  ],
+  [
+    'a former master without its sentinel',
+    redisSentinel,
+    [stopSentinel('has no replica'), NO_SIDECAR, REPLICA],
+    undefined,
+  ],
+  [
+    'a locked master that only its sentinel identifies',
+    redisSentinel,
+    [serveSentinel('primary', {}, { ...AT_MAXCLIENTS, ...UNREAD }), NO_SIDECAR, NO_SIDECAR],
+    'connections-refused',
+  ],
+  [
+    'a master of a shard that locks its new sidecar out',
+    redisCluster,
+    [serveShard(0, 'serving'), serveShard(1, 'serving'), LOCKS_SIDECAR_OUT],
+    'connections-refused',
+  ],
+  [
+    'a replica of a shard that locks its new sidecar out',
+    redisCluster,
+    [serveShard(0, 'serving', 2), serveShard(1, 'serving', 2), LOCKS_SIDECAR_OUT],
+    undefined,
+  ],
+  [
+    'a cluster that locks all new sidecars out',
+    redisCluster,
+    [LOCKS_SIDECAR_OUT, LOCKS_SIDECAR_OUT, LOCKS_SIDECAR_OUT],
+    'connections-refused',
+  ],
   [
     'a full master',
     redisSentinel,
@@ -267,5 +350,47 @@ test('a stopped server declares the quorum lost only if it is the only voter', (
     const scans = startScans({ ensemble: listByAddress(...voters) });
     scans.scan(0, [listens('*:4888')]);
     assert.equal(scans.scan(70_000, [listens('*:4888')]).quorum.lost, lost);
+  }
+});
+
+test('the reason bridges the pauses between repeated failures', () => {
+  const ensemble = startEnsemble(etcd);
+  for (let failure = 0; failure < 3; failure += 1) {
+    ensemble.run(40, [serve(FULL), serve(), serve()]);
+    ensemble.run(10, [serve(), serve(), serve()]);
+  }
+  const { writesBlockedBy, writesFailing } = ensemble.getReport(0).quorum;
+  assert.deepEqual([writesBlockedBy, writesFailing], [undefined, 'database-full']);
+});
+
+test('a cluster that a loading master has stopped names the shard instead of a lost quorum', () => {
+  const replication = { role: 'primary', problem: null } as const;
+  const down = [0, 1].map((self) => ({
+    status: {
+      ...serveShard(self, 'not-serving').status,
+      replication,
+      refusal: 'shard-unavailable',
+    } as const,
+  }));
+  const reports = startEnsemble(redisCluster).run(70, [
+    ...down,
+    { status: createServerStatus('not-serving') },
+  ]);
+  assert.equal(reports[0]?.quorum.writesFailing, 'shard-unavailable');
+  assert.ok(reports.every(({ quorum }) => !quorum.lost));
+  const minority = { status: { ...serveShard(0, 'not-serving').status, replication } };
+  assert.equal(startEnsemble(redisCluster).run(70, [minority, null, null])[0]?.quorum.lost, true);
+});
+
+test('a member that cannot confirm its quorum declares it lost only if it once had one', () => {
+  const ensemble = {
+    ...listByAddress(ADDRESSES[0], ADDRESSES[1]),
+    verifier: { kind: 'oracle' },
+  } as const;
+  for (const hadQuorum of [true, false]) {
+    const pods = startEnsemble(zookeeper, { settings: { ensemble } });
+    if (hadQuorum) pods.run(10, [{}, {}, null]);
+    const [report] = pods.run(70, [{}, null, null]);
+    assert.deepEqual([report?.inQuorum, report?.quorum.lost ?? false], [null, hadQuorum]);
   }
 });

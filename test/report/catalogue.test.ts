@@ -70,6 +70,7 @@ import {
   type Pods,
   REPLICA,
   serve,
+  serveFailover,
   startEnsemble,
   UNSYNCED_REPLICA,
   WATCHES_DEAD_MASTER,
@@ -246,6 +247,15 @@ const CASES: Readonly<Record<FindingCode, () => Report | Promise<Report>>> = {
   'stale-scan': unreadable,
   'members-file-missing': () => scanOnce(LEADER, { missingMembersFile: 'zoo.cfg does not exist' }),
   'multiple-writers': () => runPods(redisSentinel, [MASTER, MASTER, REPLICA]),
+  'accepts-writes-alone': () =>
+    runPods(zookeeper, [
+      { ...serve({ role: 'standalone' }), rows: [listens('*:2181')] },
+      null,
+      null,
+    ]),
+  'no-failover-candidate': () =>
+    runPods(redisSentinel, [serveFailover({ obstacles: ['it has no replica'] }), {}, {}]),
+  'former-voters': () => runPods(redisSentinel, [serveFailover({ knownVoters: 4 }), {}, {}]),
   'primary-lost': () => runPods(redisSentinel, [WATCHES_DEAD_MASTER, MASTER, REPLICA]),
   'replication-broken': () => runPods(redisSentinel, [UNSYNCED_REPLICA, MASTER, REPLICA]),
   'shard-without-primary': () => {

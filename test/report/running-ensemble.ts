@@ -14,6 +14,7 @@ import type { Report } from '../../src/model/report.ts';
 import { reportSchema } from '../../src/model/report-schema.ts';
 import {
   createServerStatus,
+  type Failover,
   type ServerStatus,
   type WatchedPrimary,
 } from '../../src/model/server-status.ts';
@@ -165,6 +166,10 @@ export function serveSentinel(
     failover: { activity, ports: [6379], primaries: [{ ...primary, ...watched }] },
     ...fields,
   });
+}
+
+export function serveFailover(fields: Partial<Failover>): PodState {
+  return serve({ failover: { activity: null, ports: [6379], ...fields } });
 }
 
 export const [MASTER, REPLICA] = [serveSentinel('primary'), serveSentinel('replica')];

@@ -411,7 +411,7 @@ groups:
           runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorummembernotready
       # A critical finding without an alert of its own has lasted for five minutes.
       - alert: QuorumCriticalFinding
-        expr: max by (cluster, namespace, ensemble, statefulset, pod, code) (quorum_probe_finding{code=~"members-file-missing|multiple-writers|ztunnel-down|client-port-closed|peer-port-closed|mesh-refuses-peers|loopback-only-listener|listener-address-mismatch|exhausted-passthrough-ports|isolated|server-unresponsive|primary-lost|server-not-serving|shard-without-primary|data-diverged"}) == 1
+        expr: max by (cluster, namespace, ensemble, statefulset, pod, code) (quorum_probe_finding{code=~"members-file-missing|multiple-writers|accepts-writes-alone|ztunnel-down|client-port-closed|peer-port-closed|mesh-refuses-peers|loopback-only-listener|listener-address-mismatch|exhausted-passthrough-ports|isolated|server-unresponsive|primary-lost|server-not-serving|shard-without-primary|data-diverged"}) == 1
         for: 5m
         labels:
           severity: warning
@@ -422,7 +422,7 @@ groups:
       # One of the listed findings has lasted for ten minutes, which is longer than a restart or a usual
       # resynchronization.
       - alert: QuorumWarningFinding
-        expr: max by (cluster, namespace, ensemble, statefulset, pod, code) (quorum_probe_finding{code=~"marked-down|members-down|coordinator-missing|server-rejects-connections|replication-broken|mesh-path-failed|election-port-blocked|mtu-black-hole|handshake-fails|port-in-no-service|lossy-link|slow-peer|file-descriptors-exhausted|server-status-incomplete|server-status-lost|client-port-loopback|unlisted-followers|stale-peer-address",severity="warning"}) == 1
+        expr: max by (cluster, namespace, ensemble, statefulset, pod, code) (quorum_probe_finding{code=~"marked-down|members-down|coordinator-missing|server-rejects-connections|replication-broken|no-failover-candidate|former-voters|mesh-path-failed|election-port-blocked|mtu-black-hole|handshake-fails|port-in-no-service|lossy-link|slow-peer|file-descriptors-exhausted|server-status-incomplete|server-status-lost|client-port-loopback|unlisted-followers|stale-peer-address",severity="warning"}) == 1
         for: 10m
         labels:
           severity: warning

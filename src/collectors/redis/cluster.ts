@@ -49,7 +49,7 @@ export function createRedisClusterAdapter(
       );
       return { status, srvr: null };
     },
-    testNewConnection: (target, latest) => testNewRedisConnection(target, isReadable(latest)),
+    testNewConnection: (target, { status }) => testNewRedisConnection(target, isReadable(status)),
     close: client.close,
   };
 }
@@ -177,10 +177,14 @@ function deriveStatus(
   const cause = slotProblem ?? 'the node has not rejoined a majority of the masters';
   // A node that reaches no other node does not know of their failovers.
   const isIsolated = nodes.every(({ member, isFailing }) => member.self || isFailing);
+  const masters = nodes.filter(({ member }) => member.voter);
+  const hasMajority = 2 * masters.filter(({ isFailing }) => !isFailing).length > masters.length;
   return createServerStatus('not-serving', {
     members,
     stopRisk: isIsolated ? null : stopRisk,
     reason: `Redis reports cluster_state:fail because ${cause}`,
+    ...(slotProblem !== null &&
+      hasMajority && { warning: slotProblem, refusal: 'shard-unavailable' }),
   });
 }
 

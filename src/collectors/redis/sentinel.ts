@@ -81,7 +81,7 @@ export function createSentinelAdapter(
         srvr: null,
       };
     },
-    async testNewConnection(target, latest) {
+    async testNewConnection(target, { status: latest }) {
       const role = latest.replication?.role ?? 'unknown';
       const [own, data = null] = await Promise.all([
         testNewRedisConnection(target, isReadable(latest)),

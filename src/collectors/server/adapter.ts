@@ -27,10 +27,13 @@ export interface ServerStatusAdapter {
    */
   query(target: ServerTarget): Promise<ServerResponse>;
   /**
-   * Sends a status request on a connection of its own, and resolves to null unless the server fails to
+   * Opens a connection of its own, and resolves to null unless the server fails to
    * serve that connection. `latest` is the result of the latest query. Never rejects.
    */
-  testNewConnection?(target: ServerTarget, latest: ServerStatus): Promise<ConnectionRefusal | null>;
+  testNewConnection?(
+    target: ServerTarget,
+    latest: ServerResponse,
+  ): Promise<ConnectionRefusal | null>;
   /** Marks cached responses as outdated, because the membership may have changed. */
   invalidate?(): void;
   close?(): void;

@@ -140,7 +140,7 @@ export function createHttpAdapter(
       return { status, srvr: null };
     },
     ...(query.testsNewConnections && {
-      async testNewConnection(target, { state }) {
+      async testNewConnection(target, { status: { state } }) {
         // A server that fails on the lasting connection too has a finding of its own.
         if (state !== 'serving') return null;
         const fresh = openSession(target, undefined);

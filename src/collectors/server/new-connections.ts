@@ -1,5 +1,5 @@
 /**
- * Notices a server that locks new clients out. The status requests use one lasting connection, which keeps
+ * Notices a server that locks new clients out. Most status requests use one lasting connection, which keeps
  * working after the server has reached its limit of clients or of open files.
  */
 import type { ConnectionRefusal, ServerStatusAdapter } from './adapter.ts';
@@ -46,7 +46,7 @@ export function addNewConnectionTest(
       const response = await adapter.query(target);
       if (clock() >= dueMs) {
         dueMs = Number.POSITIVE_INFINITY;
-        void testNewConnection(target, response.status).then(record, () => record(null));
+        void testNewConnection(target, response).then(record, () => record(null));
       }
       return latest === null || failures < MIN_FAILURES
         ? response

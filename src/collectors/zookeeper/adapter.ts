@@ -7,6 +7,7 @@ import {
   type ZooKeeperMembershipConfig,
   type ZooKeeperSession,
 } from './config-node.ts';
+import { testConnectionLimit } from './connection-limit.ts';
 import { createDigestChecker } from './digest.ts';
 import { convertSrvrToStatus, querySrvr } from './srvr.ts';
 
@@ -40,7 +41,7 @@ const MAX_REPETITIONS = 2;
  * Creates a status client that sends ZooKeeper's `srvr` command and does not read the member list.
  */
 export function createSrvrAdapter(): ServerStatusAdapter {
-  return { query: queryStatus };
+  return { query: queryStatus, testNewConnection: testConnectionLimit };
 }
 
 async function queryStatus(target: ServerTarget): Promise<ServerResponse> {
@@ -225,6 +226,7 @@ export function createZooKeeperAdapter({
       if (isProvisional) repetitions += 1;
       return { status: { ...status, commits, ...known }, srvr, isProvisional };
     },
+    testNewConnection: testConnectionLimit,
     invalidate() {
       isOutdated ||= config.isDynamic && keptSession === null && !isReading;
     },

@@ -102,6 +102,8 @@ export function formatHealthHeadline(report: Report): string {
     return 'Waiting for the members file';
   if (report.findings.some(({ code }) => code === 'multiple-writers'))
     return 'Several servers may be accepting writes';
+  if (report.findings.some(({ code }) => code === 'accepts-writes-alone'))
+    return 'Accepting writes without the other members';
   if (report.verdict === 'unknown') {
     return canReadSockets(report)
       ? 'Unknown: the sockets do not show whether there is a quorum'

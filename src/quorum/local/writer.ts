@@ -14,8 +14,10 @@ export function isCutOff(
   { inQuorumByLinks, isolation, fault }: QuorumStatus,
 ): boolean {
   if (inQuorumByLinks.kind !== 'out' && isolation.kind !== 'isolated') return false;
+  const { replication, state, refusal } = getFreshServerStatus(input.observation)?.status ?? {};
+  // One lost shard can make every member stop serving. The status then has this refusal only with a majority.
+  if (state === 'not-serving' && refusal === 'shard-unavailable') return false;
   const hasVoterFailed = fault === 'not-running' || fault === 'port-closed' || fault === 'hung';
-  const replication = getFreshServerStatus(input.observation)?.status.replication;
   if (!hasVoterFailed || replication === undefined) return true;
   // The connections of a failed voter say nothing about the data server beside it, but the replicas do.
   const isFollowed = replication.role === 'primary' && replication.problem === null;

@@ -8,6 +8,7 @@ import { listAwaitedPeerSymptoms } from './coordinator.ts';
 import { detectUncomparedData } from './divergence.ts';
 import { selectLastingFindings } from './durations.ts';
 import { ENSEMBLE_DETECTORS } from './ensemble.ts';
+import { FAILOVER_DETECTORS } from './failover.ts';
 import {
   assignSeveritiesAndSort,
   type FindingWithoutSeverity,
@@ -29,6 +30,7 @@ import {
 } from './mesh-paths.ts';
 import {
   deferRemediesDuringSplitBrain,
+  detectLoneWriter,
   detectMultipleWriters,
   listMultipleWriterSymptoms,
 } from './multiple-writers.ts';
@@ -52,8 +54,10 @@ const DETECTORS: readonly ProblemDetector[] = [
   ...SERVER_STATUS_DETECTORS,
   ...REPLICATION_DETECTORS,
   ...PRIMARY_DETECTORS,
+  ...FAILOVER_DETECTORS,
   detectStopRisks,
   detectMultipleWriters,
+  detectLoneWriter,
   detectUnlistedFollowers,
   detectBlockedElectionPorts,
   ...CAPACITY_DETECTORS,

@@ -2,20 +2,15 @@
 
 import { formatFindingRemedy } from '../../model/finding-remedies.ts';
 import { formatNameList } from '../../model/lists.ts';
-import {
-  hasConditionLasted,
-  isOneShotScan,
-  type TrackedConditionKey,
-} from '../../quorum/conditions.ts';
+import { isOneShotScan, type TrackedConditionKey } from '../../quorum/conditions.ts';
 import { actsAsLeader } from '../../quorum/ensemble/leaders.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
-import { findRivalWriters } from '../../quorum/local/rival-writers.ts';
+import { findRivalWriters, readWriterClaim } from '../../quorum/local/rival-writers.ts';
 import { getFreshServerStatus } from '../../quorum/local/server-faults.ts';
+import { hasSymptomLasted } from './durations.ts';
 import type { FindingWithoutSeverity } from './finding.ts';
 
-/** After a failover, the old primary can return in its old role, and the voters demote it within 20 s. */
-const OVERLAP_MS = 30_000;
-const OVERLAP: TrackedConditionKey = 'finding multiple-writers overlap';
+const MAY_RUN_ALONE = 'If this server is meant to run alone, set --ensemble-size 1. Otherwise:';
 
 /** Lists the writers if there are several. `duplicate-leader` reports those that the sockets show as leaders. */
 function listRivalWriters({ view }: Evaluation): string[] {
@@ -23,8 +18,26 @@ function listRivalWriters({ view }: Evaluation): string[] {
   return writers.every(([, report]) => actsAsLeader(report)) ? [] : writers.map(([name]) => name);
 }
 
+function isStandaloneMember({ observation, size }: Evaluation): boolean {
+  return getFreshServerStatus(observation)?.status.role === 'standalone' && (size ?? 1) > 1;
+}
+
+/** The first pod of a new ensemble is alone too, but it has never had a peer. */
+function isAbandonedPrimary({ observation, quorumStatus, history }: Evaluation): boolean {
+  const status = getFreshServerStatus(observation)?.status;
+  return (
+    quorumStatus.inQuorumByLinks.kind === 'out' &&
+    history.everLinked &&
+    readWriterClaim(status).primaryOf !== undefined &&
+    status?.replication?.problem !== null
+  );
+}
+
 export function listMultipleWriterSymptoms(evaluation: Evaluation): TrackedConditionKey[] {
-  return listRivalWriters(evaluation).length > 0 ? [OVERLAP] : [];
+  const symptoms: TrackedConditionKey[] = [];
+  if (listRivalWriters(evaluation).length > 0) symptoms.push('finding multiple-writers overlap');
+  if (isAbandonedPrimary(evaluation)) symptoms.push('finding accepts-writes-alone primary');
+  return symptoms;
 }
 
 export function detectMultipleWriters(evaluation: Evaluation): FindingWithoutSeverity | null {
@@ -38,32 +51,68 @@ export function detectMultipleWriters(evaluation: Evaluation): FindingWithoutSev
   // `diagnose` compares all pods itself, and reports a split brain as its own cause.
   if (isOneShotScan(history)) return null;
   const writers = listRivalWriters(evaluation);
-  if (writers.length > 0 && hasConditionLasted(history, OVERLAP, OVERLAP_MS))
+  if (writers.length > 0 && hasSymptomLasted(history, 'multiple-writers', 'overlap'))
     return {
       ...common,
       certainty: 'confirmed',
       summary: `Split brain: these members accept writes independently, so their data diverges: ${formatNameList(writers)}.`,
       evidence: writers.map((name) => `${name}: accepts writes as the primary`),
     };
-  if (getFreshServerStatus(observation)?.status.role !== 'standalone' || (size ?? 1) === 1)
-    return null;
+  // Without the peers' reports, nothing shows whether the other members accept writes too.
+  if (!isStandaloneMember(evaluation) || observation.asked.peers !== null) return null;
   return {
     ...common,
     certainty: 'suspected',
-    summary: `This server accepts writes alone although it should be one of ${size} voters, so its data can diverge from theirs.`,
+    summary: `This server runs standalone although it should be one of ${size} voters, and the others may accept writes too.`,
     evidence: ['server status: standalone'],
-    remedy: `If this server is meant to run alone, set --ensemble-size 1. Otherwise: ${common.remedy}`,
+    remedy: `${MAY_RUN_ALONE} ${common.remedy}`,
   };
 }
 
-/** The usual repairs make a member rejoin the others, which would discard its writes during a split brain. */
+/** Detects a member that accepts writes without a quorum. The usual repair of a lost quorum can discard them. */
+export function detectLoneWriter(evaluation: Evaluation): FindingWithoutSeverity | null {
+  const { history, size } = evaluation;
+  const isStandalone = isStandaloneMember(evaluation);
+  const isAbandoned =
+    isAbandonedPrimary(evaluation) && hasSymptomLasted(history, 'accepts-writes-alone', 'primary');
+  if (isOneShotScan(history) || !(isStandalone || isAbandoned)) return null;
+  const common = {
+    code: 'accepts-writes-alone',
+    certainty: 'confirmed',
+    summary: `This server accepts writes alone although it should be one of ${size ?? 'several'} members. Restoring the others can discard those writes.`,
+    remedy: formatFindingRemedy('accepts-writes-alone'),
+  } as const;
+  if (isStandalone)
+    return {
+      ...common,
+      evidence: ['server status: standalone'],
+      cause:
+        "The server's configuration lists no other member, for example because an upgrade has reset the number of replicas to one.",
+      remedy: `${MAY_RUN_ALONE} ${common.remedy}`,
+    };
+  return {
+    ...common,
+    evidence: ['server status: a primary without a synced replica'],
+    cause:
+      'The other members are gone or cut off. They may have chosen another primary, or may do so when they return.',
+  };
+}
+
+/** The usual repairs make a member rejoin the others, which would discard the writes that only it has. */
 export function deferRemediesDuringSplitBrain(
   drafts: readonly FindingWithoutSeverity[],
 ): readonly FindingWithoutSeverity[] {
-  if (!drafts.some(({ code }) => code === 'multiple-writers')) return drafts;
-  return drafts.map((draft) =>
-    draft.code === 'multiple-writers'
-      ? draft
-      : { ...draft, remedy: 'Follow the remedy of multiple-writers first.' },
-  );
+  const first =
+    drafts.find(({ code }) => code === 'multiple-writers') ??
+    drafts.find(({ code }) => code === 'accepts-writes-alone');
+  if (first === undefined) return drafts;
+  const advice = `Follow the remedy of ${first.code} first.`;
+  return drafts.map((draft) => {
+    if (draft === first) return draft;
+    // After its backup, a single writer needs the usual repair, whereas a split brain has its own procedure.
+    return {
+      ...draft,
+      remedy: first.code === 'multiple-writers' ? advice : `${advice} ${draft.remedy}`,
+    };
+  });
 }

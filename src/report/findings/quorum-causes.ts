@@ -22,6 +22,7 @@ import {
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { getPeerReport } from '../../quorum/local/peer-report.ts';
 import { formatEndpoint, formatPeer, formatPeerPorts } from '../format.ts';
+import { detectFormerVoters } from './failover.ts';
 import {
   type CauseAndRemedy,
   HUNG_SERVER_REMEDY,
@@ -76,6 +77,7 @@ const EXPLAINERS: readonly ((evaluation: Evaluation) => CauseAndRemedy | null)[]
   explainIsolation,
   explainHungServer,
   explainProxyAsPeer,
+  explainFormerVoters,
   explainTimeouts,
   (evaluation) => addMeshHint(explainHandshakes(evaluation), evaluation),
   explainJoinFailure,
@@ -113,6 +115,20 @@ function explainIsolation(evaluation: Evaluation): CauseAndRemedy | null {
     remedy: ISOLATED_POD_REMEDY,
     explainedBy: NETWORK_FAULT_FINDING_CODES,
   };
+}
+
+/** If every member is connected, the unanswered connection attempts go to former members and show no network fault. */
+function explainFormerVoters(evaluation: Evaluation): CauseAndRemedy | null {
+  const finding = detectFormerVoters(evaluation);
+  if (finding === null) return null;
+  const isConnected = evaluation.peers.every(({ addresses }) =>
+    evaluation.sockets.links.some(
+      ({ peer, state }) => state === 'up' && addresses.includes(peer ?? ''),
+    ),
+  );
+  return isConnected
+    ? { cause: finding.cause, remedy: finding.remedy, explainedBy: ['former-voters'] }
+    : null;
 }
 
 function explainHungServer({ history }: Evaluation): CauseAndRemedy | null {
@@ -292,7 +308,7 @@ function explainStoppedPeers(evaluation: Evaluation): CauseAndRemedy | null {
   return {
     cause: describeMissingPeers(evaluation, peers),
     remedy:
-      'Find out why those servers are down (kubectl describe pod, kubectl logs --previous, or quorum-probe diagnose), and start them on their existing volumes.',
+      'Find out why those servers are down (kubectl describe pod, kubectl logs --previous, or quorum-probe diagnose), and start them on their existing volumes. If several servers have exited together, check whether their disks are full.',
   };
 }
 

@@ -11,7 +11,7 @@ import type { CauseAndRemedy, FindingWithoutSeverity } from './finding.ts';
 
 const LOST_DATA: CauseAndRemedy = {
   cause:
-    'Every server with a copy of this data is down, or the data was never assigned to a server. The other data still accepts writes.',
+    'Every server with a copy of this data is down, or the data was never assigned to a server. The other data accepts writes unless the system requires all of its data to be available.',
   remedy: OUTAGE_REMEDIES['data-unavailable'],
 };
 

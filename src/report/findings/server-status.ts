@@ -89,6 +89,7 @@ function detectServerNotServing({
     cause:
       "The server's own status shows a problem that its connections do not. It may still be starting, electing a leader or catching up, or it may be sealed or belong to another cluster.",
     remedy: formatFindingRemedy('server-not-serving'),
+    explainedBy: ['former-voters'],
   };
 }
 
@@ -165,7 +166,7 @@ function detectLostStatus({
 }: Evaluation): FindingWithoutSeverity | null {
   const { server } = observation.asked;
   if (server?.status.state !== 'unknown' || server.wasReadable !== true) return null;
-  if (server.status.isAwaitingPeer) return null;
+  if (server.status.isAwaitingPeer || server.status.connectionRefusal) return null;
   if (quorumStatus.fault !== null || server.consecutive < MIN_LOST_RESPONSES) return null;
   return {
     code: 'server-status-lost',
@@ -193,6 +194,7 @@ function detectUnknownStatus({
   const server = getFreshServerStatus(observation);
   if (server?.status.state !== 'unknown' || quorumStatus.fault !== null) return null;
   if (server.wasReadable === true || server.status.isAwaitingPeer) return null;
+  if (server.status.connectionRefusal) return null;
   if (!isOneShotScan(history) && server.consecutive < MIN_UNKNOWN_RESPONSES) return null;
   const { unsupportedRemedy } = server.status;
   return {

@@ -138,10 +138,14 @@ function detectLoopbackClientPort({
   // Skip the check if a mesh proxy may forward clients to loopback, because the port would then be
   // reachable.
   if (sockets.mesh.inbound === 'loopback' || sockets.mesh.inbound === 'unknown') return null;
-  // An optional client port is checked too, unless the system binds it to loopback by default.
+  // An optional client port is checked too, unless the system binds it to loopback by default. The port
+  // of a data server beside the voter is always checked, because the voters send clients to it.
+  const hasDataServer = settings.profile.dataCheck === 'status';
   const spec =
     listRequiredPorts(settings.profile, members).find((port) => !isPeerPort(port)) ??
-    settings.profile.ports.find((port) => !isPeerPort(port) && port.defaultBind !== 'loopback');
+    settings.profile.ports.find(
+      (port) => !isPeerPort(port) && (hasDataServer || port.defaultBind !== 'loopback'),
+    );
   const listeners = sockets.listeners.filter(({ role }) => role === spec?.role);
   if (
     spec === undefined ||

@@ -1,15 +1,19 @@
 /** Tests the refusals that an adapter finds only over several queries, and the states of a sentinel's master. */
+
 import assert from 'node:assert/strict';
 import { createServer } from 'node:http';
+import type { Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { SERVER_REQUEST_LIMITS } from '../../../src/collectors/bounded.ts';
+import { addNewConnectionTest } from '../../../src/collectors/server/new-connections.ts';
 import { loadStatusAdapter } from '../../../src/collectors/server/query.ts';
+import { createSrvrAdapter } from '../../../src/collectors/zookeeper/adapter.ts';
 import type { Profile } from '../../../src/model/profile.ts';
-import { findRefusal } from '../../../src/model/server-status.ts';
+import { createServerStatus, findRefusal } from '../../../src/model/server-status.ts';
 import { etcd } from '../../../src/profiles/etcd.ts';
 import { redisCluster } from '../../../src/profiles/redis-cluster.ts';
 import { eventually } from '../../support/eventually.ts';
-import { queryStatus, serveHttp, serveRedis } from './fake-servers.ts';
+import { queryStatus, serveHttp, serveRedis, serveTcp } from './fake-servers.ts';
 
 /** Returns a function that advances the clock and then queries the server, as the sidecar does. */
 async function startPolling(t: TestContext, { status }: Profile, port: number) {
@@ -85,6 +89,79 @@ test('an etcd member that drops new connections is noticed although the lasting 
   await awaitRefusal(poll, 'member-refuses-connections');
   server.maxConnections = 100;
   await awaitRefusal(poll);
+});
+
+test('one failed connection is no refusal, but two in a row are', async () => {
+  const refusal = { code: 'member-refuses-connections', reason: 'it is full' } as const;
+  const results = [refusal, null, refusal, refusal, null];
+  let nowMs = 0;
+  const adapter = addNewConnectionTest(
+    {
+      query: async () => ({ status: createServerStatus('serving'), srvr: null }),
+      testNewConnection: async () => results.shift() ?? null,
+    },
+    () => nowMs,
+  );
+  const reported: boolean[] = [];
+  for (; reported.length < 6; nowMs += 10_000) {
+    const { status } = await adapter.query({
+      ...SERVER_REQUEST_LIMITS,
+      host: '127.0.0.1',
+      port: 0,
+    });
+    reported.push(status.connectionRefusal !== undefined);
+  }
+  assert.deepEqual(reported, [false, false, false, false, true, false]);
+});
+
+for (const [server, behave, code] of [
+  ['is at maxCnxns', (socket: Socket) => socket.destroy(), 'member-refuses-connections'],
+  ['expects TLS', (socket: Socket) => socket.on('data', () => socket.destroy()), undefined],
+  [
+    "limits only the sidecar's address",
+    (socket: Socket) => socket.remoteAddress === '127.0.0.1' && socket.destroy(),
+    undefined,
+  ],
+] as const) {
+  test(`a ZooKeeper that ${server} ${code ? 'locks' : 'does not lock'} its clients out`, async (t) => {
+    const target = {
+      ...SERVER_REQUEST_LIMITS,
+      timeoutMs: 30_000,
+      host: '127.0.0.1',
+      port: await serveTcp(t, behave),
+    };
+    const adapter = createSrvrAdapter();
+    const response = await adapter.query(target);
+    assert.equal(response.status.state, 'unknown');
+    assert.equal((await adapter.testNewConnection?.(target, response))?.code, code);
+  });
+}
+
+test('a nearly full master that has stopped counting its errors rejects writes', async (t) => {
+  const replies: typeof MASTER = {
+    ...MASTER,
+    'INFO errorstats': '# Errorstats\r\nerrorstat_ERRORSTATS_DISABLED:count=1\r\n',
+    'INFO memory': 'used_memory:994\r\nmaxmemory:1000\r\nmaxmemory_policy:noeviction\r\n',
+  };
+  const port = await serveRedis(t, (command) => replies[command] ?? '-ERR');
+  assert.equal((await queryStatus('redis-cluster', port)).refusal, 'memory-full');
+});
+
+test('a failed cluster names the lost shard only while most masters work', async (t) => {
+  for (const [flags, refusal] of [
+    ['master', 'shard-unavailable'],
+    ['master,fail?', undefined],
+  ]) {
+    const replies: typeof MASTER = {
+      ...MASTER,
+      'CLUSTER INFO': 'cluster_state:fail\r\ncluster_slots_fail:1\r\n',
+      'CLUSTER NODES': ['myself,master', 'master,fail', flags]
+        .map((one, at) => `n${at} 192.0.2.${at + 1}:6379@16379 ${one} - 0 0 1 connected ${at}\n`)
+        .join(''),
+    };
+    const port = await serveRedis(t, (command) => replies[command] ?? '-ERR');
+    assert.equal((await queryStatus('redis-cluster', port)).refusal, refusal);
+  }
 });
 
 const DOWN = { flags: 's_down,o_down,master', 's-down-time': '20000' };

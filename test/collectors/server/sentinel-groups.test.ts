@@ -1,0 +1,130 @@
+/** Tests what the adapter learns about each group that a sentinel monitors. */
+import assert from 'node:assert/strict';
+import { type TestContext, test } from 'node:test';
+import { SERVER_REQUEST_LIMITS } from '../../../src/collectors/bounded.ts';
+import { createSentinelAdapter } from '../../../src/collectors/redis/sentinel.ts';
+import { queryStatus, serveRedis } from './fake-servers.ts';
+
+type Fields = Readonly<Record<string, string>>;
+
+const MASTER = {
+  name: 'main',
+  ip: '192.0.2.1',
+  port: '6379',
+  runid: 'own',
+  flags: 'master',
+  'role-reported': 'master',
+  'num-other-sentinels': '2',
+  'num-slaves': '1',
+  quorum: '2',
+};
+const REPLICA = { ip: '192.0.2.2', port: '6379', flags: 'slave', 'master-link-status': 'ok' };
+const UNREACHABLE = { flags: 's_down,slave' };
+const TARGET = { ...SERVER_REQUEST_LIMITS, timeoutMs: 30_000, host: '127.0.0.1' };
+
+function serveSentinel(
+  t: TestContext,
+  masters: readonly Fields[],
+  replicas: readonly Fields[] | null = [{}],
+  commands: string[] = [],
+): Promise<number> {
+  return serveRedis(t, (command) => {
+    commands.push(command);
+    if (command === 'SENTINEL MASTERS')
+      return masters.map((one) => Object.entries({ ...MASTER, ...one }).flat());
+    if (!command.startsWith('SENTINEL REPLICAS')) return '+OK 3 usable Sentinels.';
+    return replicas?.map((one) => Object.entries({ ...REPLICA, ...one }).flat()) ?? '-NOPERM';
+  });
+}
+
+for (const [situation, master, replicas, expected] of [
+  ['an unreachable replica', {}, [UNREACHABLE], /192.0.2.2:6379 is unreachable/],
+  ['a replica that may not be promoted', {}, [{ 'slave-priority': '0' }], /replica-priority 0/],
+  ['a replica without a link', {}, [{ 'master-link-status': 'err' }], /does not replicate/],
+  ['no replica', { 'num-slaves': '0' }, [], /knows none/],
+  ['one of two replicas restarting', { 'num-slaves': '2' }, [UNREACHABLE, {}], null],
+  ['an unannounced replica', { 'num-slaves': '2' }, [UNREACHABLE], null],
+  ['replicas that the user may not list', {}, null, null],
+  ['a running failover', { flags: 'master,failover_in_progress' }, [UNREACHABLE], null],
+] as const) {
+  test(`a master with ${situation} has ${expected ? 'an' : 'no'} obstacle to its failover`, async (t) => {
+    const { failover } = await queryStatus(
+      'redis-sentinel',
+      await serveSentinel(t, [master], replicas),
+    );
+    assert.ok(failover);
+    assert.match(failover.obstacles?.join() ?? '', expected ?? /^$/);
+  });
+}
+
+test('the replicas of several masters are listed in turn, and not with every query', async (t) => {
+  const commands: string[] = [];
+  const port = await serveSentinel(t, [{}, { name: 'cache' }], [UNREACHABLE], commands);
+  const adapter = createSentinelAdapter({ clock: () => 0 });
+  t.after(() => adapter.close?.());
+  for (const count of [1, 2, 2])
+    assert.equal(
+      (await adapter.query({ ...TARGET, port })).status.failover?.obstacles?.length,
+      count,
+    );
+  assert.equal(commands.filter((command) => command.includes('REPLICAS')).length, 2);
+});
+
+test('a sentinel states how many voters it counts only if some are unreachable', async (t) => {
+  for (const [others, known] of [
+    ['2', undefined],
+    ['4', 5],
+  ] as const) {
+    const port = await serveSentinel(t, [{ 'num-other-sentinels': others }]);
+    assert.equal((await queryStatus('redis-sentinel', port)).failover?.knownVoters, known);
+  }
+});
+
+for (const [situation, masters, watchedGroup, isNamedPrimary] of [
+  ['the current master', [{}], undefined, true],
+  ['a former master', [{ runid: 'new' }], undefined, false],
+  [
+    'a master that its sentinel cannot reach',
+    [{ runid: 'old', flags: 's_down,master' }],
+    undefined,
+    undefined,
+  ],
+  ['the master of the second group', [{ name: 'cache', runid: 'other' }, {}], 'main', true],
+  [
+    'a former master by its port',
+    [{ name: 'cache', runid: 'other', port: '6380' }, { runid: 'new' }],
+    'main',
+    false,
+  ],
+  [
+    'a former master of an unknown group',
+    [{ name: 'cache', runid: 'other' }, { runid: 'new' }],
+    undefined,
+    false,
+  ],
+] as const) {
+  test(`a loading server is recognized as ${situation}`, async (t) => {
+    const port = await serveRedis(
+      t,
+      () => 'role:master\r\nloading:1\r\nrun_id:own\r\ntcp_port:6379\r\n',
+    );
+    const { replication } = await queryStatus('redis-sentinel', await serveSentinel(t, masters), {
+      dataServer: { host: TARGET.host, port },
+    });
+    assert.deepEqual(
+      [replication?.watchedGroup, replication?.isNamedPrimary],
+      [watchedGroup, isNamedPrimary],
+    );
+  });
+}
+
+test('a sentinel at maxclients refuses connections as one of several members', async (t) => {
+  const target = {
+    ...TARGET,
+    port: await serveRedis(t, () => '-ERR max number of clients reached'),
+  };
+  const adapter = createSentinelAdapter();
+  t.after(() => adapter.close?.());
+  const refusal = await adapter.testNewConnection?.(target, await adapter.query(target));
+  assert.equal(refusal?.code, 'member-refuses-connections');
+});
