@@ -70,7 +70,7 @@ export function buildMemberArguments(
 }
 
 export function hasMemberList(args: readonly string[]): boolean {
-  return args.some((argument) => argument.startsWith('--members'));
+  return args.some((argument) => /^--(?:members|ensemble-size)/.test(argument));
 }
 
 async function createMember(

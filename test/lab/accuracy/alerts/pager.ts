@@ -21,6 +21,7 @@ const SCRAPE_TIMEOUT_MS = 60_000;
 /** All other outages are reasons of QuorumWritesFailing. */
 const ALERT_BY_OUTAGE: Readonly<Record<string, string>> = {
   'quorum-lost': 'QuorumLost no-majority',
+  'split-brain-risk': 'QuorumSplitBrainRisk split-brain-risk',
   'split-brain': 'QuorumTwoLeaders two-primaries',
 };
 

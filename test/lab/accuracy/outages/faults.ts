@@ -1,5 +1,7 @@
 /** The faults that the states of several systems share. */
+
 import { readFile } from 'node:fs/promises';
+import { connect, type Socket } from 'node:net';
 import { run } from '../../../support/programs.ts';
 import type { Member } from '../../harness/members.ts';
 import { UIDS } from '../../harness/processes.ts';
@@ -39,4 +41,21 @@ export async function removePods(members: readonly Member[]): Promise<void> {
 export async function filterInput(members: readonly Member[], rule: string): Promise<void> {
   for (const { pod } of members)
     await run('ip', ['netns', 'exec', pod.namespace, 'iptables', '-w', ...rule.split(' ')]);
+}
+
+/** Keeps opening connections, so that they take each place that another client frees. Returns a function that ends them. */
+export function occupyConnections(members: readonly Member[], port: number): () => void {
+  const sockets = new Set<Socket>();
+  const timer = setInterval(() => {
+    for (const { pod } of members) {
+      const socket = connect(port, pod.address)
+        .on('error', () => {})
+        .resume();
+      sockets.add(socket.on('close', () => sockets.delete(socket)));
+    }
+  }, 100);
+  return () => {
+    clearInterval(timer);
+    for (const socket of sockets) socket.destroy();
+  };
 }

@@ -1,7 +1,4 @@
-import assert from 'node:assert/strict';
-import { once } from 'node:events';
 import { mkdir, rm } from 'node:fs/promises';
-import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { encodeCommand, parseReplies } from '../../../../src/collectors/redis/resp.ts';
 import { openConnection } from '../../../../src/collectors/server/connection.ts';
@@ -19,24 +16,21 @@ import { startShards } from '../alerts/scenarios.ts';
 import type { Cluster } from '../others/faults.ts';
 import { start as startSentinels } from '../others/redis-sentinel.ts';
 import { exhaustFiles, removePods, restoreFiles } from './faults.ts';
+import {
+  configure,
+  getDeadAddress,
+  getMaster,
+  monitor,
+  raiseMaxClients,
+  reachMaxClients,
+  readNumber,
+  separateMasters,
+} from './redis-faults.ts';
 import { defineStates, type State } from './states.ts';
 
 const MEGABYTE = 1_000_000;
-const held: Socket[] = [];
 let masterPid = 0;
 let largeWrites: NodeJS.Timeout | undefined;
-
-async function configure(members: readonly Member[], settings: string): Promise<void> {
-  for (const member of members) assert.equal(await send(member, `CONFIG SET ${settings}`), 'OK');
-}
-
-function getMaster(cluster: Cluster): Member {
-  return getMember(cluster, 0);
-}
-
-async function readNumber(member: Member, field: string): Promise<number> {
-  return Number(new RegExp(`^${field}:(\\d+)`, 'm').exec(await send(member, 'INFO'))?.[1]);
-}
 
 /** Stores 100 MB, and sets the limit so that the given share of it stays free. */
 async function fillMemory(member: Member, freeShare: number): Promise<void> {
@@ -88,42 +82,13 @@ function forbidFailovers({ members }: Cluster): Promise<void> {
   return configure(members, 'replica-priority 0');
 }
 
-async function holdAllConnections(cluster: Cluster): Promise<void> {
-  const master = getMaster(cluster);
-  await configure([master], 'maxclients 50');
-  for (let count = 0; count < 60; count++) {
-    const socket = connect(6379, master.pod.address).on('error', () => {});
-    held.push(socket);
-    await once(socket, 'connect');
-  }
-  // A client that was connected just then frees its place, so the limit is lowered too.
-  held[0]?.write('CONFIG SET maxclients 40\r\n');
-}
-
 const MAXCLIENTS: State<Cluster> = {
   name: 'a master at maxclients',
   writes: 'fail',
   pages: ['connections-refused'],
-  inject: holdAllConnections,
-  async repair() {
-    held[0]?.end('CONFIG SET maxclients 1000\r\n');
-    for (const socket of held.splice(0).slice(1)) socket.destroy();
-  },
+  inject: (cluster) => reachMaxClients(getMaster(cluster)),
+  repair: raiseMaxClients,
 };
-
-async function monitor(member: Member, address: string): Promise<void> {
-  await sendToSentinel(
-    member,
-    'SENTINEL REMOVE lab',
-    `SENTINEL MONITOR lab ${address} 6379 2`,
-    'SENTINEL SET lab down-after-milliseconds 5000',
-  );
-}
-
-/** Returns the address of the lab's own router, on which no Redis server listens. */
-function getDeadAddress({ pod }: Member): string {
-  return pod.address.replace(/\d+$/, '1');
-}
 
 const DEAD_MASTER: State<Cluster> = {
   name: 'one sentinel names a dead master',
@@ -246,6 +211,7 @@ export const REDIS_STATES = {
     BROKEN_REPLICA,
     {
       name: 'a planned failover during a snapshot',
+      never: ['multiple-writers', 'accepts-writes-alone', 'no-failover-candidate', 'former-voters'],
       writes: 'commit',
       async inject(cluster) {
         await waitForDiscovery(cluster.members);
@@ -271,11 +237,7 @@ export const REDIS_STATES = {
     writes: 'commit',
     pages: ['split-brain'],
     finding: 'multiple-writers',
-    async inject({ members }) {
-      for (const member of members) await sendToSentinel(member, 'SENTINEL REMOVE lab');
-      for (const member of members) await send(member, 'REPLICAOF NO ONE');
-      for (const member of members) await monitor(member, member.pod.address);
-    },
+    inject: separateMasters,
   }),
   'redis-cluster': defineStates<Cluster>(
     startShards,

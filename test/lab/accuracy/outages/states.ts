@@ -13,7 +13,7 @@ import type { Report } from '../../../../src/model/report.ts';
 import { startPager } from '../alerts/pager.ts';
 import type { Lab, Scenario } from '../types.ts';
 
-type Page = OutageReason | 'quorum-lost' | 'split-brain';
+type Page = OutageReason | 'quorum-lost' | 'split-brain' | 'split-brain-risk';
 
 export interface State<Ensemble> {
   readonly name: string;
@@ -21,7 +21,11 @@ export interface State<Ensemble> {
   readonly writes: 'commit' | 'fail' | 'some-fail';
   /** The sidecars must report one of these. An outage without any is on the manual's list of limits. */
   readonly pages?: readonly Page[];
+  /** The sidecars must report nothing but `pages`. */
+  readonly isOnlyPage?: true;
   readonly finding?: FindingCode;
+  /** No sidecar may report one of these at any time during the state. */
+  readonly never?: readonly FindingCode[];
   /** Prometheus has never seen the sidecars that `inject` removes. */
   readonly isInstallation?: true;
   /** Injects the fault. The last state of an ensemble needs no repair. */
@@ -68,14 +72,14 @@ export function defineStates<Ensemble>(
   };
 }
 
-async function restartSidecars({ samplers }: Lab): Promise<void> {
+export async function restartSidecars({ samplers }: Lab): Promise<void> {
   for (const { member } of samplers) await member.agent.stop('SIGKILL');
   for (const { member } of samplers) await member.agent.start();
 }
 
 async function judgeState<Ensemble>(
   lab: Lab,
-  { name, writes, pages = [], finding }: State<Ensemble>,
+  { name, writes, pages = [], finding, never = [], isOnlyPage }: State<Ensemble>,
   startMs: number,
 ): Promise<string> {
   const isShown = (reports: readonly Report[]): boolean =>
@@ -92,8 +96,15 @@ async function judgeState<Ensemble>(
   const summary = `writes ${describeWrites(lab, sinceMs)}; pages [${shown}]${pages.length > 0 ? ` after ${seconds} s` : ''}; findings [${listFindings(reports)}]`;
   assert.equal(describeWrites(lab, sinceMs), writes, summary);
   assert.ok(isShown(reports), summary);
-  if (pages.length > 0) return summary;
   const all = lab.samplers.flatMap((one) => one.reports.gated.filter(({ atMs }) => atMs > startMs));
+  const everFound = listFindings(all.map(({ value }) => value));
+  assert.deepEqual(
+    everFound.filter((code) => never.includes(code)),
+    [],
+    summary,
+  );
+  if (isOnlyPage) assert.deepEqual(shown, pages, summary);
+  if (pages.length > 0) return summary;
   const everFailing = all.flatMap(({ value }) => value.quorum.writesFailing ?? []);
   assert.deepEqual([...new Set([...shown, ...everFailing])], [], summary);
   return summary;
@@ -119,7 +130,7 @@ function listPages(reports: readonly Report[], skipsTimers: boolean): Page[] {
     ({ quorum }) => (skipsTimers ? quorum.writesBlockedBy : quorum.writesFailing) ?? [],
   );
   const isLost = reports.some(({ quorum, inQuorum, role }) =>
-    skipsTimers ? inQuorum === false && role !== 'absent' : quorum.lost,
+    skipsTimers ? inQuorum === false && role !== 'absent' && reasons.length === 0 : quorum.lost,
   );
   const hasWriters = reports.filter(({ quorum }) => quorum.primary).length > 1;
   return [
@@ -127,6 +138,7 @@ function listPages(reports: readonly Report[], skipsTimers: boolean): Page[] {
     ...(isLost && reports.every(({ inQuorum }) => inQuorum !== true)
       ? ['quorum-lost' as const]
       : []),
+    ...(listFindings(reports).includes('split-brain-risk') ? ['split-brain-risk' as const] : []),
     ...(hasWriters ? ['split-brain' as const] : []),
   ];
 }

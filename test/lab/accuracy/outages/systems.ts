@@ -5,12 +5,20 @@ import type { AccuracySystem } from '../types.ts';
 import { ETCD_STATES } from './etcd.ts';
 import { FETCHED_STATES } from './fetched.ts';
 import { REDIS_STATES } from './redis.ts';
+import { REDIS_ROLE_STATES } from './redis-roles.ts';
 import { ZOOKEEPER_STATES } from './zookeeper.ts';
+import { ZOOKEEPER_MEMBERSHIP_STATES } from './zookeeper-membership.ts';
 
 export const OUTAGES: AccuracySystem = {
   name: 'outages',
   requirements: [...new Set([...NEEDS.ensemble, ...NEEDS.etcd, ...NEEDS.sentinel])],
-  scenarios: { ...REDIS_STATES, ...ETCD_STATES, ...ZOOKEEPER_STATES },
+  scenarios: {
+    ...REDIS_STATES,
+    ...REDIS_ROLE_STATES,
+    ...ETCD_STATES,
+    ...ZOOKEEPER_STATES,
+    ...ZOOKEEPER_MEMBERSHIP_STATES,
+  },
 };
 
 export const FETCHED_OUTAGES: AccuracySystem = {

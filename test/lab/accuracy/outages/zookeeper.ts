@@ -1,9 +1,11 @@
+import assert from 'node:assert/strict';
 import { appendFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { crash } from '../../harness/faults.ts';
 import { getMember, type Member } from '../../harness/members.ts';
-import { connectToMember } from '../../systems/zookeeper/client.ts';
+import { waitUntil } from '../../harness/system.ts';
+import { connectToMember, sendCommand } from '../../systems/zookeeper/client.ts';
 import type { Lab } from '../types.ts';
 import {
   type Roles,
@@ -18,16 +20,16 @@ import {
   startWithStallableDisks,
   useUpDisk,
 } from '../zookeeper/storage.ts';
-import { filterInput, removePods, restartInTurn } from './faults.ts';
-import { defineStates } from './states.ts';
+import { exhaustFiles, filterInput, removePods, restartInTurn } from './faults.ts';
+import { defineStates, restartSidecars } from './states.ts';
 
 type Ensemble = Roles & { readonly lab: Lab };
 
 let slowDisks: NodeJS.Timeout | undefined;
 
 /** The writer opens a session for each write, so that it notices faults that affect only new clients. */
-async function start(lab: Lab): Promise<Ensemble> {
-  const roles = await startZooKeeper(lab, { jvm: ['-Dreadonlymode.enabled=true'] });
+async function start(lab: Lab, jvm: readonly string[] = []): Promise<Ensemble> {
+  const roles = await startZooKeeper(lab, { jvm: ['-Dreadonlymode.enabled=true', ...jvm] });
   for (const { writer } of roles.members) writer.reconnects = true;
   return { ...roles, lab };
 }
@@ -40,6 +42,13 @@ async function reconfigure(members: readonly Member[], lines: string): Promise<v
   }
 }
 
+function occupySessions(members: readonly Member[]): void {
+  // The sessions take each place that the writer frees, and replace those that expire.
+  setInterval(() => {
+    for (const member of members) connectToMember(member, 40_000).catch(() => null);
+  }, 200);
+}
+
 function filterClients({ members }: Roles, action: '-A' | '-D'): Promise<void> {
   return filterInput(members, `${action} INPUT ! -i lo -p tcp --dport 2181 -j REJECT`);
 }
@@ -49,6 +58,7 @@ export const ZOOKEEPER_STATES = {
     start,
     {
       name: 'a rolling restart',
+      never: ['server-rejects-connections', 'accepts-writes-alone', 'split-brain-risk'],
       writes: 'commit',
       inject: ({ lab, members }) => restartInTurn(lab, members),
     },
@@ -80,11 +90,39 @@ export const ZOOKEEPER_STATES = {
     async inject({ lab, members }) {
       await reconfigure(members, 'maxClientCnxns=5');
       await lab.waitUntilServing();
-      // The sessions take each place that the writer frees, and replace those that expire.
-      setInterval(() => {
-        for (const member of members) connectToMember(member, 40_000).catch(() => null);
-      }, 200);
+      occupySessions(members);
     },
+  }),
+  'zookeeper-connection-limit': defineStates<Ensemble>(
+    (lab) => start(lab, ['-Dzookeeper.maxCnxns=12']),
+    {
+      name: 'all servers are at maxCnxns, and the sidecars restart',
+      writes: 'fail',
+      pages: ['connections-refused'],
+      isOnlyPage: true,
+      async inject({ lab, members }) {
+        occupySessions(members);
+        for (const member of members)
+          await waitUntil(
+            'the server is full',
+            async () => (await sendCommand(member, 'srvr').catch(() => '')) === '',
+          );
+        await restartSidecars(lab);
+      },
+    },
+  ),
+  'zookeeper-descriptors': defineStates<Ensemble>(start, {
+    name: 'no server has a free file descriptor',
+    writes: 'fail',
+    pages: ['connections-refused'],
+    isOnlyPage: true,
+    finding: 'file-descriptors-exhausted',
+    inject: ({ members }) =>
+      Promise.all(
+        members.map(({ server }) =>
+          exhaustFiles(server.pid ?? assert.fail('the server has stopped')),
+        ),
+      ),
   }),
   'zookeeper-loopback': defineStates(
     (lab) => startMembers(lab, { startsBroken: true, clientAddress: '127.0.0.1' }),

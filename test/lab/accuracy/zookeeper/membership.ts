@@ -21,6 +21,8 @@ import {
 } from './ensemble.ts';
 import { NETWORK_CAUSES } from './random.ts';
 
+export const RECONFIGURABLE = ['reconfigEnabled=true', 'standaloneEnabled=false', 'skipACL=yes'];
+
 export const MEMBERSHIP_SCENARIOS: Readonly<Record<string, Scenario>> = {
   observer: (lab) => runWithObserver(lab, {}),
   'observer-master': (lab) =>
@@ -94,31 +96,32 @@ async function replaceFollowers(
   const { leader, follower, other, members } = await startZooKeeper(lab, {
     size: 5,
     initialSize: 3,
-    configuration: ['reconfigEnabled=true', 'standaloneEnabled=false', 'skipACL=yes'],
+    configuration: RECONFIGURABLE,
     form: waitForDynamicFiles,
     buildProbeArguments,
   });
-  const reconfigure = async (voters: readonly Member[]): Promise<void> => {
-    const session = await connectToMember(leader);
-    const lines = voters.map(({ pod }) => formatServerLine(pod));
-    assert.equal(await session.request((xid) => encodeReconfig(xid, lines)), 0);
-    await session.close();
-  };
   const added = members.slice(3);
   for (const { server } of added) await server.start();
   await waitForDynamicFiles(added);
   await Promise.all(added.map((member) => lab.addMember(member)));
   await lab.waitUntilServing();
 
-  await reconfigure(members);
+  await setVoters(leader, members);
   await lab.observe({ label: '3 to 5', seconds: 18 });
-  await reconfigure([leader, ...added]);
+  await setVoters(leader, [leader, ...added]);
   await lab.observe({ label: '5 to 3, removed members still run', seconds: 18 });
   for (const member of [follower, other]) await lab.stopMember(member);
   await lab.observe({ label: 'removed members stopped', seconds: 20 });
   for (const member of added.slice(1)) await lab.stopMember(member);
   await lab.observe({ label: 'one of three stopped', seconds: 25 });
   await lab.stopFirstAllowed(members);
+}
+
+export async function setVoters(leader: Member, voters: readonly Member[]): Promise<void> {
+  const session = await connectToMember(leader);
+  const lines = voters.map(({ pod }) => formatServerLine(pod));
+  assert.equal(await session.request((xid) => encodeReconfig(xid, lines)), 0);
+  await session.close();
 }
 
 function findDynamicFile({ directory }: Place): string | null {
