@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { deriveStatusFromHttpResponses } from '../../src/collectors/server/http-rules.ts';
 import { queryStatus, serveResponses } from '../collectors/server/fake-servers.ts';
 import { WITH_MASTER } from './shard-health.ts';
 
@@ -58,3 +59,24 @@ for (const response of [
     assert.match(unreadRefusal ?? '', /_cluster\/state\/blocks/);
   });
 }
+
+test('an empty response shows that nothing is blocked only if its code is 204', () => {
+  const query: Parameters<typeof deriveStatusFromHttpResponses>[0] = {
+    protocol: 'http',
+    port: 'client',
+    requests: [{ name: 'alarm', path: '/alarm' }],
+    rules: [
+      {
+        when: { 'alarm.code': '200', 'alarm.json.full': 'true' },
+        warning: 'the disk is full',
+        blocksWrites: true,
+      },
+      { when: {}, state: 'serving' },
+    ],
+  };
+  const findGap = (code: number) =>
+    deriveStatusFromHttpResponses(query, { alarm: { code, text: '', json: undefined } }, code)
+      .unreadRefusal;
+  assert.equal(findGap(204), undefined);
+  assert.match(findGap(200) ?? '', /alarm/);
+});

@@ -41,6 +41,7 @@ type StatusRule = HttpStatusQuery['rules'][number];
 type StatusRequest = HttpStatusQuery['requests'][number];
 
 const DENIED_CODES: readonly number[] = [401, 403];
+const NO_CONTENT = 204;
 const MAX_HOSTS_PER_MEMBER = 8;
 /**
  * A response value is truncated to this length before a profile's regular expression is applied to
@@ -123,6 +124,7 @@ function describeUnreadRefusal(
 function isAnswered(responses: HttpResponses, name: string, fields: readonly string[]): boolean {
   const { code = 0, json, isTruncated } = responses[name] ?? {};
   const own = fields.filter((field) => field.startsWith(`${name}.json.`));
+  if (code === NO_CONTENT) return true;
   if (code >= 200 && code < 300) return own.length > 0 ? json !== undefined : !isTruncated;
   if (fields.includes(`${name}.code`)) return code !== 0 && !DENIED_CODES.includes(code);
   return own.some((field) => readValue(responses, field) !== undefined);
