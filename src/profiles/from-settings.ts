@@ -15,6 +15,8 @@ export interface ServerConfigSetting {
   /** The key in its original spelling. */
   readonly name: string;
   readonly value: string;
+  /** Present if a script computes the value, so that `value` has only pieces of it. */
+  readonly isComputed?: true;
 }
 
 function getDetectionRules(profile: string): DetectionRules {
@@ -61,7 +63,8 @@ export function readDeclaredPorts(
 ): DetectedPorts {
   const rules = getDetectionRules(profile.name);
   const settings = groups.flat();
-  const { listed } = readDeclaredVoters(profile.name, settings);
+  // A loop computes the hosts of a member list, but usually states their ports.
+  const { listed } = parseVoters(profile.name, settings);
   const found = new Map<string, readonly number[]>();
   /**
    * Assigns port numbers to a role such as `client`, unless the role already has some. Numbers that
@@ -223,6 +226,13 @@ export function readDeclaredVoters(
   profile: string,
   settings: readonly ServerConfigSetting[],
 ): DeclaredVoters {
+  return parseVoters(
+    profile,
+    settings.filter(({ isComputed }) => !isComputed),
+  );
+}
+
+function parseVoters(profile: string, settings: readonly ServerConfigSetting[]): DeclaredVoters {
   const { voters, voterHosts, seeds, count } = getDetectionRules(profile);
   const allVoters = [voters, voterHosts]
     .map((list) => parseMemberList(list, settings))

@@ -2,6 +2,7 @@ import { memoizeByObject } from '../../model/collections.ts';
 import type { ServerConfigSetting } from '../../profiles/from-settings.ts';
 import type { ConfigMapObject, ContainerObject } from './objects.ts';
 import { parseCommand } from './settings/command.ts';
+import { listComputedNames } from './settings/computed-settings.ts';
 import { parseConfigFile } from './settings/config-file.ts';
 import { createVariableExpander } from './settings/expand-variables.ts';
 import { createSetting } from './settings/setting.ts';
@@ -24,7 +25,18 @@ export function readServerSettings(
   const fromContainers = servers.flatMap((one) => readContainerSettings(one, getConfigMapData));
   const fromFiles = files.flatMap(parseConfigMap);
   const expand = createVariableExpander([...fromContainers, ...fromFiles]);
-  return [fromContainers.map(expand), fromFiles.map(expand)];
+  const computed = listComputedNames(
+    [...fromContainers, ...fromFiles],
+    [
+      ...servers.flatMap(({ command, args }) => [...(command ?? []), ...(args ?? [])]),
+      ...files.flatMap(({ data }) => Object.values(data ?? {})),
+    ],
+  );
+  const resolve = (setting: ServerConfigSetting): ServerConfigSetting => ({
+    ...expand(setting),
+    ...(computed.has(setting.name) && { isComputed: true }),
+  });
+  return [fromContainers.map(resolve), fromFiles.map(resolve)];
 }
 
 /**

@@ -97,3 +97,26 @@ test("a server's addresses can have different ports", () => {
   );
   assert.deepEqual([second?.host, second?.isObserver, others], ['c', true, []]);
 });
+
+for (const script of [
+  'for (( id=1; id < 4; id++ )); do\n ZOO_SERVERS="$ZOO_SERVERS server.$id=db-$((id - 1)).$(hostname -d):2888:3888;2181"\ndone',
+  'for i in 0 1 2; do LIST="$LIST server.$i=db-$i.db:2888:3888;2181 "; done\nexport ZOO_SERVERS=$LIST',
+  'i=0\nwhile [ $i -lt 3 ]; do ZOO_SERVERS="$ZOO_SERVERS db-$i.db"\ni=$((i + 1)); done',
+  'ZOO_SERVERS="a b"\nZOO_SERVERS+=" c"',
+  'ZOO_SERVERS="$(seq -f db-%g.db 0 1 2)"',
+]) {
+  test(`a member list that a script computes is ignored: ${JSON.stringify(script)}`, () => {
+    const settings = readServerSettings([{ args: [script] }], [], []).flat();
+    assert.deepEqual(readDeclaredVoters('zookeeper', settings).listed, []);
+    assert.doesNotMatch(inject('zookeeper', [script], '--gate'), /QUORUM_PROBE_MEMBERS/);
+  });
+}
+
+test('a loop hides neither a fixed member list nor the ports of a computed one', () => {
+  const fixed =
+    'for i in 1 2; do sleep $i; done\nZOO_SERVERS="db-0.db db-1.db db-2.db other-0.other"';
+  assert.match(inject('zookeeper', [fixed]), /QUORUM_PROBE_MEMBERS/);
+  const computed =
+    'for i in 0 1 2; do ZOO_SERVERS="$ZOO_SERVERS server.$i=db-$i.db:2889:3889"; done';
+  assert.match(inject('zookeeper', [computed]), /quorum=2889/);
+});
