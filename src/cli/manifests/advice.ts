@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { listDataServerPorts } from '../../collectors/server/stop-requirements.ts';
 import { getBuiltInProfile } from '../../config/values.ts';
 import { isContainerRunningDataServer } from '../../profiles/detect.ts';
 import {
@@ -67,6 +68,7 @@ export function listInjectionWarnings(
     adviseOnKustomizeNames(objects),
     adviseOnAutoscaler(set, objects),
     adviseOnNonVotingReplicas(plan),
+    warnAboutSeparateDataServers(set, plan),
     ...adviseOnStatusRequests(set, plan, manifests),
     ...listServerObstacles(set, plan, manifests),
     ...adviseOnPorts(set, plan),
@@ -188,6 +190,25 @@ function adviseOnNonVotingReplicas(plan: SidecarPlan): Advice {
   return plan.ask.includes('server')
     ? `only masters vote in ${title}, and replicas have no vote, so the sidecar queries the server for the current masters. If the server requires a password or TLS, the sidecar needs a login from ${plan.podLogin ? '--login-key' : '--pod-login'} or --server-client-secret. Without a login, the sidecar ${consequence}. Use --gate only if the sidecar can log in`
     : `only masters vote in ${title}, but the sidecar ${consequence}. Add --ask=server so that the sidecar queries the server for the current masters, or list the non-voting replicas in --observers`;
+}
+
+/** A sidecar queries only the servers in its own pod. One container can run both the voter and the data server. */
+function warnAboutSeparateDataServers(set: StatefulSet, plan: SidecarPlan): Advice {
+  const profile = getBuiltInProfile(plan.profile);
+  const dataPorts = listDataServerPorts(profile);
+  const voter = findServerInTemplate(set, plan.profile);
+  const hasDataServer = listAppContainers(set)
+    .map(summarizeContainer)
+    .some(
+      (one) =>
+        one.ports.some((port) => dataPorts.includes(port)) ||
+        (one.name !== voter?.name && isContainerRunningDataServer(plan.profile, one)),
+    );
+  return (
+    dataPorts.length > 0 &&
+    !hasDataServer &&
+    `these pods seem to run ${profile.title} without a data server. The sidecar queries only the servers in its own pod, so it cannot see that a primary in another pod rejects writes, for example because its memory is full. Alert on the data servers' own metrics or on your clients' errors too`
+  );
 }
 
 /** Warns that the gate defeats an external tiebreaker, whose decision the sidecar cannot read. */

@@ -5,6 +5,7 @@ import { test } from 'node:test';
 import { parse } from 'yaml';
 import { formatMessages } from '../../../src/commands/inject/format-messages.ts';
 import { runInject } from './fixtures.ts';
+import { formatSet } from './small-set.ts';
 
 function readCase(name: string): string {
   return readFileSync(
@@ -144,5 +145,24 @@ test("the Bitnami values open the sidecar's port in the chart's NetworkPolicy", 
       readFileSync(join(import.meta.dirname, '../../../deploy/helm', name), 'utf8'),
     );
     assert.deepEqual(values.networkPolicy.extraIngress, [{ ports: [{ port: 4888 }] }]);
+  }
+});
+
+test('says what the sidecar cannot see only if the Sentinels have no Redis in their pods', () => {
+  const sentinel = {
+    name: 'sentinel',
+    image: 'redis:7',
+    command: ['redis-sentinel'],
+    ports: [{ containerPort: 26_379 }],
+  };
+  for (const [isBlind, ...containers] of [
+    [true, sentinel],
+    [true, sentinel, { name: 'metrics', image: 'oliver006/redis_exporter' }],
+    [false, sentinel, { name: 'redis', image: 'redis:7' }],
+    [false, { ...sentinel, ports: [{ containerPort: 26_379 }, { containerPort: 6379 }] }],
+    [false, { name: 'zookeeper', image: 'zookeeper' }],
+  ] as const) {
+    const { report } = runInject(formatSet({}, { containers }));
+    assert.equal(/primary in another pod/.test(report.join()), isBlind, JSON.stringify(containers));
   }
 });
