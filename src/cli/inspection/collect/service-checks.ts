@@ -1,6 +1,7 @@
 import { formatRemedy } from '../../../model/cause-remedies.ts';
 import { isPeerPort, type Profile } from '../../../model/profile.ts';
 import { quoteShellArgument } from '../../../model/shell.ts';
+import { hasServiceLookupInImage } from '../../../profiles/detect.ts';
 import { joinWithAnd, sanitizeLine } from '../../../util/terminal.ts';
 import { formatFieldManagerFlag } from '../../kubernetes/field-manager.ts';
 import { matchesSelector } from '../../kubernetes/label-selector.ts';
@@ -10,6 +11,7 @@ import type {
   ServiceObject,
   StatefulSetObject,
 } from '../../kubernetes/objects.ts';
+import { listLongRunningContainers, summarizeContainer } from '../../kubernetes/pods.ts';
 import { POD_NAME_LABEL } from '../../kubernetes/stateful-set.ts';
 import { type ClusterResources, createResourceFinding } from './cluster-resources.ts';
 import {
@@ -18,6 +20,7 @@ import {
   MAX_CLIENT_SERVICES,
   MAX_ENDPOINTS,
 } from './collection.ts';
+import { listPodSpecs } from './locate.ts';
 import { summarizePodStatus } from './pod-details.ts';
 
 /**
@@ -41,10 +44,14 @@ export function checkServiceExists({
 
 export function checkPublishNotReadyAddresses({
   set,
+  pods,
   services,
 }: ClusterResources): KubernetesResourceProblem | null {
   const service = services?.find(({ metadata }) => metadata.name === set?.spec.serviceName);
   if (service === undefined || service.spec.publishNotReadyAddresses === true) return null;
+  // Such a script takes any published address for a running ensemble, so the first pod would never found one.
+  const containers = listPodSpecs({ pods, set }).flatMap(listLongRunningContainers);
+  if (containers.map(summarizeContainer).some(hasServiceLookupInImage)) return null;
   const { name } = service.metadata;
   return createResourceFinding({
     code: 'service-hides-unready',
