@@ -157,6 +157,8 @@ tests:
         alertname: QuorumMarginZero
       - eval_time: 20m
         alertname: QuorumLeaderFlapping
+      - eval_time: 19m
+        alertname: QuorumMemberFlapping
       - eval_time: 20m
         alertname: QuorumMemberOut
       - eval_time: 20m
@@ -785,7 +787,7 @@ tests:
               severity: critical
             exp_annotations:
               summary: data/nifi/zookeeper has no quorum.
-              description: The members of data/nifi/zookeeper have been unable to form a majority for a minute, or they keep losing it. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe diagnose statefulset/nifi -n data" first, and "quorum-probe explain no-majority" for the remedy.
+              description: The members of data/nifi/zookeeper have been unable to form a majority for a minute, or they keep losing it. Stopped pods, the network and full disks are common causes. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe diagnose statefulset/nifi -n data" first, and "quorum-probe explain no-majority" for the remedy.
               details: "Out of the quorum: nifi-0, nifi-1. Recent findings: mesh-loopback-delivery on nifi-0, mesh-loopback-delivery on nifi-1."
       - eval_time: 10m30s
         alertname: QuorumLost
@@ -1343,7 +1345,7 @@ tests:
     alert_rule_test:
       - eval_time: 2m
         alertname: QuorumMembersMisnamed
-      - eval_time: 3m
+      - eval_time: 7m
         alertname: QuorumMembersMisnamed
         exp_alerts:
           - exp_labels:
@@ -1353,8 +1355,8 @@ tests:
               pod: zk-0
               severity: warning
             exp_annotations:
-              summary: The probe in data/zk-0 has an incorrect member list.
-              description: The member list of the probe in data/zk-0 does not match the real ensemble (members-unresolved). Its reports about missing members and the majority may be wrong. Run "quorum-probe explain members-unresolved" for the remedy.
+              summary: The member list of the probe in data/zk-0 differs from the ensemble.
+              description: The member list of the probe in data/zk-0 does not match the real ensemble (members-unresolved). Its reports about missing members and the majority may be wrong. If you are replacing a member, finish that first. Run "quorum-probe explain members-unresolved" for the remedy.
 
   - name: 'Two members cannot reach each other, and the third, which reaches both, says so.'
     interval: 15s
@@ -2203,8 +2205,8 @@ tests:
               pod: zk-0
               severity: warning
             exp_annotations:
-              summary: The probe in data/zk-0 has an incorrect member list.
-              description: The member list of the probe in data/zk-0 does not match the real ensemble (member-list-mismatch). Its reports about missing members and the majority may be wrong. Run "quorum-probe explain member-list-mismatch" for the remedy.
+              summary: The member list of the probe in data/zk-0 differs from the ensemble.
+              description: The member list of the probe in data/zk-0 does not match the real ensemble (member-list-mismatch). Its reports about missing members and the majority may be wrong. If you are replacing a member, finish that first. Run "quorum-probe explain member-list-mismatch" for the remedy.
 
   - name: 'Repeated scan errors fire an alert, but a single error does not.'
     interval: 15s
@@ -2525,3 +2527,187 @@ tests:
               details: "Members that report blocked writes: etcd-0. Recent findings: server-rejects-work on etcd-0."
       - eval_time: 8m30s
         alertname: QuorumWritesFailing
+
+  - name: A follower crashes 30 s after each start, with the kubelet's growing delays.
+    interval: 15s
+    input_series:
+      - series: 'quorum_probe_in_quorum{namespace="data",ensemble="zk",pod="zk-2"}'
+        values: '1x140'
+      - series: 'quorum_probe_ready{namespace="data",ensemble="zk",pod="zk-0"}'
+        values: '1x19 0 1 1 0 0 1 0x2 1 1 0x5 1 0x10 1 1 0x19 1x70'
+    alert_rule_test:
+      - eval_time: 7m
+        alertname: QuorumMemberFlapping
+      - eval_time: 10m
+        alertname: QuorumMemberFlapping
+        exp_alerts:
+          - exp_labels: {namespace: data, ensemble: zk, pod: zk-0, severity: warning}
+            exp_annotations:
+              summary: data/zk-0 keeps failing and returning.
+              description: data/zk-0 has failed at least three times in 30 minutes, and has not worked for most of the last five. Its server may be in a crash loop. Run "quorum-probe explain QuorumMemberFlapping" for the remedy.
+      - eval_time: 17m
+        alertname: QuorumMemberFlapping
+        exp_alerts:
+          - exp_labels: {namespace: data, ensemble: zk, pod: zk-0, severity: warning}
+            exp_annotations:
+              summary: data/zk-0 keeps failing and returning.
+              description: data/zk-0 has failed at least three times in 30 minutes, and has not worked for most of the last five. Its server may be in a crash loop. Run "quorum-probe explain QuorumMemberFlapping" for the remedy.
+      - eval_time: 26m
+        alertname: QuorumMemberFlapping
+
+  - name: The data server beside a working Sentinel is in a crash loop.
+    interval: 15s
+    input_series:
+      - series: 'quorum_probe_in_quorum{namespace="data",ensemble="zk",pod="zk-2"}'
+        values: '1x80'
+      - series: 'quorum_probe_finding{namespace="data",ensemble="zk",pod="zk-0",code="replication-broken",severity="warning"}'
+        values: '0x9 1x3 0 0 1x9 0 0 1x19'
+    alert_rule_test:
+      - eval_time: 11m
+        alertname: QuorumMemberFlapping
+        exp_alerts:
+          - exp_labels: {namespace: data, ensemble: zk, pod: zk-0, severity: warning}
+            exp_annotations:
+              summary: data/zk-0 keeps failing and returning.
+              description: data/zk-0 has failed at least three times in 30 minutes, and has not worked for most of the last five. Its server may be in a crash loop. Run "quorum-probe explain QuorumMemberFlapping" for the remedy.
+
+  - name: Short elections, one slow restart and a flapping ensemble are no crash loop of a member.
+    interval: 15s
+    input_series:
+      - series: 'quorum_probe_in_quorum{namespace="data",ensemble="zk",pod="zk-2"}'
+        values: '1x80'
+      - series: 'quorum_probe_ready{namespace="data",ensemble="zk",pod="zk-0"}'
+        values: '1x9 0 1x3 0 1x3 0 0 1x3 0 1x50'
+      - series: 'quorum_probe_ready{namespace="data",ensemble="zk",pod="zk-1"}'
+        values: '1x9 0 1x3 0x17 1x50'
+      - series: 'quorum_probe_in_quorum{namespace="data",ensemble="db",pod="db-0"}'
+        values: '1x9 0x5 1 0x5 1 0x5 1x50'
+      - series: 'quorum_probe_ready{namespace="data",ensemble="db",pod="db-0"}'
+        values: '1x9 0x5 1 0x5 1 0x5 1x50'
+    alert_rule_test:
+      - eval_time: 4m
+        alertname: QuorumMemberFlapping
+      - eval_time: 8m
+        alertname: QuorumMemberFlapping
+      - eval_time: 12m
+        alertname: QuorumMemberFlapping
+      - eval_time: 16m
+        alertname: QuorumMemberFlapping
+
+  - name: A sidecar whose clock was set back is not stale.
+    interval: 15s
+    input_series:
+      - series: 'quorum_probe_last_scan_timestamp_seconds{namespace="data",ensemble="zk",pod="zk-0"}'
+        values: '0+15x20 195+15x40'
+    alert_rule_test:
+      - eval_time: 6m30s
+        alertname: QuorumProbeStale
+      - eval_time: 7m
+        alertname: QuorumProbeStale
+      - eval_time: 10m
+        alertname: QuorumProbeStale
+
+  - name: Replacing a member through a learner raises no alert.
+    interval: 15s
+    input_series:
+      - series: 'quorum_probe_finding{namespace="data",ensemble="zk",pod="zk-0",code="configured-voters-differ",severity="warning"}'
+        values: '0x4 1x15 0x20'
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: QuorumMembersMisnamed
+      - eval_time: 7m
+        alertname: QuorumMembersMisnamed
+
+  - name: Independent leaders and the primaries of different groups are no split brain.
+    interval: 15s
+    input_series:
+      - series: 'quorum_probe_in_quorum{namespace="data",ensemble="zk",pod="zk-0"}'
+        values: '1x20'
+      - series: 'quorum_probe_primary{namespace="data",ensemble="zk",pod="zk-0"}'
+        values: '0x20'
+      - series: 'quorum_probe_member_role{namespace="data",ensemble="zk",pod="zk-0",role="leader"}'
+        values: '1x20'
+      - series: 'quorum_probe_primary_group{namespace="data",ensemble="zk",pod="zk-0"}'
+        values: '7x20'
+      - series: 'quorum_probe_in_quorum{namespace="data",ensemble="zk",pod="zk-1"}'
+        values: '1x20'
+      - series: 'quorum_probe_primary{namespace="data",ensemble="zk",pod="zk-1"}'
+        values: '0x20'
+      - series: 'quorum_probe_member_role{namespace="data",ensemble="zk",pod="zk-1",role="leader"}'
+        values: '1x20'
+      - series: 'quorum_probe_primary_group{namespace="data",ensemble="zk",pod="zk-1"}'
+        values: '8x20'
+    alert_rule_test:
+      - eval_time: 4m
+        alertname: QuorumTwoLeaders
+
+  - name: Two primaries of one group are a split brain beside another group.
+    interval: 15s
+    input_series:
+      - series: 'quorum_probe_primary_group{namespace="data",ensemble="zk",pod="zk-0"}'
+        values: '7x20'
+      - series: 'quorum_probe_primary_group{namespace="data",ensemble="zk",pod="zk-1"}'
+        values: '7x20'
+      - series: 'quorum_probe_primary_group{namespace="data",ensemble="zk",pod="zk-2"}'
+        values: '9x20'
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: QuorumTwoLeaders
+        exp_alerts:
+          - exp_labels: {namespace: data, ensemble: zk, reason: two-primaries, severity: critical}
+            exp_annotations:
+              summary: data/zk has a split brain.
+              description: 2 members of data/zk accept writes independently. Do not restart or reconnect any member before you have backed up each side, because the writes of one side would be discarded. Run "quorum-probe diagnose statefulset/zk -n data" first, and "quorum-probe explain QuorumTwoLeaders" for the remedy.
+              details: "Primaries: none seen. Leaders: none seen."
+
+  - name: Members that name a reason for failing writes do not also page for a lost quorum.
+    interval: 15s
+    input_series:
+      - series: 'quorum_probe_in_quorum{namespace="data",ensemble="zk",pod="zk-0"}'
+        values: '0x20'
+      - series: 'quorum_probe_quorum_lost{namespace="data",ensemble="zk",pod="zk-0"}'
+        values: '0x20'
+      - series: 'quorum_probe_writes_blocked{namespace="data",ensemble="zk",pod="zk-0"}'
+        values: '1x20'
+      - series: 'quorum_probe_in_quorum{namespace="data",ensemble="zk",pod="zk-1"}'
+        values: '0x20'
+      - series: 'quorum_probe_quorum_lost{namespace="data",ensemble="zk",pod="zk-1"}'
+        values: '0x20'
+      - series: 'quorum_probe_writes_blocked{namespace="data",ensemble="zk",pod="zk-1"}'
+        values: '1x20'
+    alert_rule_test:
+      - eval_time: 4m
+        alertname: QuorumLost
+
+  - name: The stopped server of the first sidecar is no downtime, unless it is the only voter.
+    interval: 15s
+    input_series:
+      - series: 'up{namespace="data",ensemble="zk",pod="zk-0",job="quorum-probe"}'
+        values: '1x20'
+      - series: 'quorum_probe_ready{namespace="data",ensemble="zk",pod="zk-0"}'
+        values: '0x20'
+      - series: 'quorum_probe_in_quorum{namespace="data",ensemble="zk",pod="zk-0"}'
+        values: '0x20'
+      - series: 'quorum_probe_quorum_lost{namespace="data",ensemble="zk",pod="zk-0"}'
+        values: '0x20'
+      - series: 'quorum_probe_voters{namespace="data",ensemble="zk",pod="zk-0"}'
+        values: '3x20'
+      - series: 'up{namespace="data",ensemble="single",pod="single-0",job="quorum-probe"}'
+        values: '1x20'
+      - series: 'quorum_probe_ready{namespace="data",ensemble="single",pod="single-0"}'
+        values: '0x20'
+      - series: 'quorum_probe_in_quorum{namespace="data",ensemble="single",pod="single-0"}'
+        values: '0x20'
+      - series: 'quorum_probe_quorum_lost{namespace="data",ensemble="single",pod="single-0"}'
+        values: '0x20'
+      - series: 'quorum_probe_voters{namespace="data",ensemble="single",pod="single-0"}'
+        values: '1x20'
+    alert_rule_test:
+      - eval_time: 45s
+        alertname: QuorumLost
+    promql_expr_test:
+      - expr: cluster_namespace_ensemble:writable:max
+        eval_time: 45s
+        exp_samples:
+          - labels: 'cluster_namespace_ensemble:writable:max{namespace="data",ensemble="single"}'
+            value: 0

@@ -73,7 +73,7 @@ groups:
           0 * max by (cluster, namespace, ensemble, statefulset) (
             (max_over_time(quorum_probe_in_quorum[75s]) or quorum_probe_in_quorum) == 1 unless quorum_probe_quorum_lost == 1
             unless on (cluster, namespace, ensemble, statefulset, pod, instance) cluster_namespace_ensemble_instance:departed:count
-            or cluster_namespace_ensemble:in_maintenance:count
+            or cluster_namespace_ensemble:in_maintenance:count or quorum_probe_finding{code="accepts-writes-alone"} == 1
           )
           or max by (cluster, namespace, ensemble, statefulset) (quorum_probe_quorum_lost == 1)
       # 1 for each reason for which a member reports failing writes.
@@ -115,14 +115,16 @@ groups:
               unless ignoring (code, severity) quorum_probe_writes_blocked unless on (cluster, namespace, ensemble, statefulset) cluster_namespace_ensemble:active_leaders:count
           )
       # 1 if the ensemble has a quorum and no member reports blocked writes. The sidecars send no write, so this does
-      # not prove that a write would commit.
+      # not prove that a write would commit. The record is absent if the scraped members are out of the quorum but
+      # cannot speak for the ensemble.
       - record: cluster_namespace_ensemble:writable:max
         expr: |-
           0 * max by (cluster, namespace, ensemble, statefulset) (quorum_probe_writes_blocked == 1 or cluster_namespace_ensemble:older_sidecars_writes_blocked:max)
           or on (cluster, namespace, ensemble, statefulset) cluster_namespace_ensemble:has_quorum:max
+            unless (cluster_namespace_ensemble:has_quorum:max == 0 and cluster_namespace_ensemble:in_maintenance:count unless on (cluster, namespace, ensemble, statefulset) quorum_probe_voters == 1)
       # For a minute, several members have acted as the only writer: leaders, standalone servers or primaries. A
       # partitioned leader steps down in less time. The range bridges a failed scrape, but is too short to let a
-      # former primary overlap with its successor for a minute. The last line serves sidecars before 0.7.0, which
+      # former primary overlap with its successor for a minute. The last two lines serve sidecars before 0.7.0, which
       # report only leaders.
       - alert: QuorumTwoLeaders
         expr: |-
@@ -130,7 +132,9 @@ groups:
             (quorum_probe_primary or last_over_time(quorum_probe_primary[40s])) == 1
             unless on (cluster, namespace, ensemble, statefulset, pod, instance) cluster_namespace_ensemble_instance:departed:count
           )) > 1
+          or on (cluster, namespace, ensemble, statefulset) cluster_namespace_ensemble:group_primaries:max > 1
           or on (cluster, namespace, ensemble, statefulset) cluster_namespace_ensemble:active_leaders:count > 1
+            and on (cluster, namespace, ensemble, statefulset) (quorum_probe_in_quorum unless quorum_probe_primary)
         for: 1m
         keep_firing_for: 3m
         labels:
@@ -141,15 +145,16 @@ groups:
           description: '{{ $value }} members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} accept writes independently. Do not restart or reconnect any member before you have backed up each side, because the writes of one side would be discarded. Run "quorum-probe {{ if $labels.namespace }}diagnose statefulset/{{ or $labels.ensemble $labels.statefulset "quorum-probe" | reReplaceAll "/.*" "" }} -n {{ $labels.namespace }}{{ else }}scan --ensemble{{ end }}" first, and "quorum-probe explain QuorumTwoLeaders" for the remedy.'
           details: Primaries:{{ range $index, $_ := printf "quorum_probe_primary{cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}. Leaders:{{ range $index, $_ := printf "quorum_probe_member_role{role=\"leader\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}.
       # A sidecar has seen no quorum for a minute, or repeatedly, and no member contradicts it. A member does so if
-      # it was in a quorum within 75 seconds and does not keep losing it. The last line continues the alert for ten
-      # minutes if the sidecars then give no evidence. That line alone would be one evaluation late on vmalert.
+      # it was in a quorum within 75 seconds and does not keep losing it. A member that accepts writes alone has its
+      # own rule. The last line continues the alert for ten minutes if the sidecars then give no evidence. That line
+      # alone would be one evaluation late on vmalert.
       - alert: QuorumLost
         expr: |-
           max by (cluster, namespace, ensemble, statefulset) (quorum_probe_quorum_lost) == 1
           unless on (cluster, namespace, ensemble, statefulset) (
             (max_over_time(quorum_probe_in_quorum[75s]) or quorum_probe_in_quorum) == 1 unless quorum_probe_quorum_lost == 1
             unless on (cluster, namespace, ensemble, statefulset, pod, instance) cluster_namespace_ensemble_instance:departed:count
-            or cluster_namespace_ensemble:in_maintenance:count
+            or cluster_namespace_ensemble:in_maintenance:count or quorum_probe_finding{code="accepts-writes-alone"} == 1
           )
           or on (cluster, namespace, ensemble, statefulset) last_over_time(cluster_namespace_ensemble:quorum_probe_quorum_lost:max[10m]) == 1
         keep_firing_for: 3m
@@ -158,7 +163,7 @@ groups:
           reason: no-majority
         annotations:
           summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} has no quorum.'
-          description: The members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} have been unable to form a majority for a minute, or they keep losing it. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe {{ if $labels.namespace }}diagnose statefulset/{{ or $labels.ensemble $labels.statefulset "quorum-probe" | reReplaceAll "/.*" "" }} -n {{ $labels.namespace }}{{ else }}scan --ensemble{{ end }}" first, and "quorum-probe explain no-majority" for the remedy.
+          description: The members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} have been unable to form a majority for a minute, or they keep losing it. Stopped pods, the network and full disks are common causes. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe {{ if $labels.namespace }}diagnose statefulset/{{ or $labels.ensemble $labels.statefulset "quorum-probe" | reReplaceAll "/.*" "" }} -n {{ $labels.namespace }}{{ else }}scan --ensemble{{ end }}" first, and "quorum-probe explain no-majority" for the remedy.
           details: Out of the quorum:{{ range $index, $_ := printf "quorum_probe_in_quorum{cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 0" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}. Recent findings:{{ range $index, $_ := printf "max_over_time(quorum_probe_finding{severity!=\"info\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q}[5m]) == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ .Labels.code }} on {{ or .Labels.pod .Labels.instance }}{{ else }} none{{ end }}.
       # No member has confirmed a quorum for a minute, but no sidecar reports the loss: the servers are stopped, or
       # the sidecars have restarted or are older than 0.7.0. The other lines leave the outage to the rules above and
@@ -166,7 +171,7 @@ groups:
       - alert: QuorumLost
         expr: |-
           cluster_namespace_ensemble:has_quorum:max == 0
-          unless on (cluster, namespace, ensemble, statefulset) quorum_probe_quorum_lost == 1
+          unless on (cluster, namespace, ensemble, statefulset) (quorum_probe_quorum_lost == 1 or quorum_probe_finding{code="accepts-writes-alone"} == 1 or quorum_probe_writes_blocked == 1 and quorum_probe_quorum_lost)
           unless last_over_time(cluster_namespace_ensemble:quorum_probe_quorum_lost:max[10m]) == 1
           unless (cluster_namespace_ensemble:lost_replicas:sum and cluster_namespace_ensemble:lost_replicas:sum offset 1m)
           unless cluster_namespace_ensemble:in_maintenance:count
@@ -235,6 +240,29 @@ groups:
           summary: Writes to {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} keep failing.
           description: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} has lost its quorum or rejected writes at least three times in five minutes. Run "quorum-probe {{ if $labels.namespace }}diagnose statefulset/{{ or $labels.ensemble $labels.statefulset "quorum-probe" | reReplaceAll "/.*" "" }} -n {{ $labels.namespace }}{{ else }}scan --ensemble{{ end }}" first, and "quorum-probe explain repeated-failures" for the remedy.'
           details: Members that report blocked writes:{{ range $index, $_ := printf "quorum_probe_writes_blocked{cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}. Recent findings:{{ range $index, $_ := printf "max_over_time(quorum_probe_finding{severity!=\"info\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q}[5m]) == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ .Labels.code }} on {{ or .Labels.pod .Labels.instance }}{{ else }} none{{ end }}.
+      # For a minute, a member has accepted writes without the others, and no member has been in a quorum. If the
+      # others have one, QuorumTwoLeaders sends the page.
+      - alert: QuorumLost
+        expr: |-
+          max by (cluster, namespace, ensemble, statefulset) (quorum_probe_finding{code="accepts-writes-alone"} == 1)
+          unless on (cluster, namespace, ensemble, statefulset) (quorum_probe_in_quorum == 1 unless quorum_probe_quorum_lost == 1 or cluster_namespace_ensemble:in_maintenance:count)
+        for: 1m
+        keep_firing_for: 3m
+        labels:
+          severity: critical
+          reason: accepts-writes-alone
+        annotations:
+          summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} has no quorum, but a member accepts writes alone.'
+          description: A member of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} accepts writes without the others. Restoring the other members can discard those writes, so back up its data first. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe {{ if $labels.namespace }}diagnose statefulset/{{ or $labels.ensemble $labels.statefulset "quorum-probe" | reReplaceAll "/.*" "" }} -n {{ $labels.namespace }}{{ else }}scan --ensemble{{ end }}" first, and "quorum-probe explain accepts-writes-alone" for the remedy.
+          details: Accepting writes:{{ range $index, $_ := printf "quorum_probe_finding{code=\"accepts-writes-alone\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}.
+      # The largest number of members that accept the writes of one monitored group. The value of the gauge
+      # identifies the group, and the range bridges a failed scrape.
+      - record: cluster_namespace_ensemble:group_primaries:max
+        expr: |-
+          max by (cluster, namespace, ensemble, statefulset) (count_values by (cluster, namespace, ensemble, statefulset) ("primary_group", max by (cluster, namespace, ensemble, statefulset, pod, instance) (
+            (quorum_probe_primary_group or last_over_time(quorum_probe_primary_group[40s])) > 0
+            unless on (cluster, namespace, ensemble, statefulset, pod, instance) cluster_namespace_ensemble_instance:departed:count
+          )))
   - name: quorum-probe.ensemble
     rules:
       - record: cluster_namespace_ensemble:quorum_probe_in_quorum:sum
@@ -484,15 +512,16 @@ groups:
         annotations:
           summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} is ready without a quorum.'
           description: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} has no stable quorum, but the probe reports it as ready so that the ensemble can start. Either a pod of its StatefulSet does not exist, or the headless Service does not publish unready pods. GET /readyz gives the reason. Run "quorum-probe explain QuorumBootstrapReady" for the remedy.'
-      # For a minute, the sidecar's member list has differed from DNS, from its server or from the other sidecars.
+      # For five minutes, the sidecar's member list has differed from DNS, from its server or from the other
+      # sidecars. Replacing a member makes the lists differ for less time.
       - alert: QuorumMembersMisnamed
         expr: max by (cluster, namespace, ensemble, statefulset, pod, code) (quorum_probe_finding{code=~"service-mismatch|not-a-member|members-unresolved|member-list-mismatch|configured-voters-differ"}) == 1
-        for: 1m
+        for: 5m
         labels:
           severity: warning
         annotations:
-          summary: The probe in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} has an incorrect member list.
-          description: The member list of the probe in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} does not match the real ensemble ({{ $labels.code }}). Its reports about missing members and the majority may be wrong. Run "quorum-probe explain {{ $labels.code }}" for the remedy.
+          summary: The member list of the probe in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} differs from the ensemble.
+          description: The member list of the probe in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} does not match the real ensemble ({{ $labels.code }}). Its reports about missing members and the majority may be wrong. If you are replacing a member, finish that first. Run "quorum-probe explain {{ $labels.code }}" for the remedy.
       # For ten minutes, the sidecar has reported that the certificate in --certificate expires soon or has expired.
       # The value is the remaining time.
       - alert: QuorumCertificateExpiring
@@ -505,6 +534,22 @@ groups:
         annotations:
           summary: The certificate in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} expires soon, or has expired.
           description: The certificate in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} expires in {{ $value | humanizeDuration }} (a negative time means that it has expired). After it expires, existing connections keep working but new connections fail. Run "quorum-probe explain QuorumCertificateExpiring" for the remedy.
+      # The member, or the data server beside it, has failed three times in 30 minutes and for most of the last five,
+      # while the others have kept the quorum. One slow restart and several short elections each meet only one of
+      # these conditions.
+      - alert: QuorumMemberFlapping
+        expr: |-
+          max by (cluster, namespace, ensemble, statefulset, pod) (
+            resets(quorum_probe_ready[30m]) >= 3 and avg_over_time(quorum_probe_ready[5m]) < 0.5
+            or changes(quorum_probe_finding{code="replication-broken"}[30m]) >= 5 and avg_over_time(quorum_probe_finding{code="replication-broken"}[5m]) > 0.5
+          )
+          and on (cluster, namespace, ensemble, statefulset) avg_over_time(cluster_namespace_ensemble:quorum_probe_in_quorum:max[5m]) > 0.75
+        keep_firing_for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} keeps failing and returning.'
+          description: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} has failed at least three times in 30 minutes, and has not worked for most of the last five. Its server may be in a crash loop. Run "quorum-probe explain QuorumMemberFlapping" for the remedy.'
   - name: quorum-probe.probe
     rules:
       # For five minutes, the sidecar has not answered the scrapes. A scrape without its series counts as failed,
@@ -536,9 +581,11 @@ groups:
           summary: The probe in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} has no label that names its ensemble.
           description: The series of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} have no "ensemble" label. All such pods in a namespace count as one ensemble, so a healthy ensemble can hide the outage of another. Run "quorum-probe explain QuorumProbeUnlabelled" for the remedy.
       # For a minute, the sidecar's last scan has been over a minute old when Prometheus scraped it. The age of the
-      # sample itself does not count.
+      # sample itself does not count. If the timestamp still advances, the sidecar's clock is only behind.
       - alert: QuorumProbeStale
-        expr: timestamp(quorum_probe_last_scan_timestamp_seconds) - quorum_probe_last_scan_timestamp_seconds > 60
+        expr: |-
+          timestamp(quorum_probe_last_scan_timestamp_seconds) - quorum_probe_last_scan_timestamp_seconds > 60
+          unless quorum_probe_last_scan_timestamp_seconds != quorum_probe_last_scan_timestamp_seconds offset 1m
         for: 1m
         labels:
           severity: warning

@@ -13,6 +13,7 @@ export type AlertName =
   | 'QuorumLeaderFlapping'
   | 'QuorumPodsOutdated'
   | 'QuorumMemberOut'
+  | 'QuorumMemberFlapping'
   | 'QuorumMemberUnknown'
   | 'QuorumMemberNotReady'
   | 'QuorumCriticalFinding'

@@ -68,7 +68,7 @@ export const FINDING_CODES = [
     // A primary can lose its peers briefly while they restart. A standalone server is reported at once.
     forMs: 30_000,
     isTimedByDetector: true,
-    alerts: ['QuorumCriticalFinding'],
+    alerts: ['QuorumCriticalFinding', 'QuorumLost'],
     writes: WRITES_CONTINUE,
     role: 'cause',
     traits: ['changes-files', 'discards-writes'],
@@ -307,7 +307,7 @@ export const FINDING_CODES = [
     severity: 'warning',
     // A restart or a failover explains this state for some seconds.
     forMs: 20_000,
-    alerts: ['QuorumWarningFinding'],
+    alerts: ['QuorumWarningFinding', 'QuorumMemberFlapping'],
     writes: WRITES_CONTINUE,
     role: 'last-step',
   },

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { buildPageRoute } from '../../deploy/generate/prometheus/alertmanager.ts';
 import { buildInhibitRules } from '../../deploy/generate/prometheus/inhibition.ts';
 import { buildAlerts } from '../../deploy/generate/prometheus/rules.ts';
 import { DEFAULT_SETTINGS } from '../../deploy/generate/prometheus/settings.ts';
@@ -8,13 +9,17 @@ import { eventually } from '../support/eventually.ts';
 import { skipWithout } from '../support/tools.ts';
 
 const skip = skipWithout('prometheus-alertmanager');
+const SPEED = 15;
+const SEVERITIES = new Map<string, string>(
+  buildAlerts(DEFAULT_SETTINGS).map(({ name, severity }) => [name, severity]),
+);
 const TIMEOUT_MS = 60_000;
 
 interface Scenario {
   /** The firing alerts, as `Alert` or `Alert pod`. */
   readonly fires: readonly string[];
   readonly silenced?: string;
-  /** The alerts of the only notification, in alphabetical order and separated by spaces. */
+  /** The alerts that each get a notification, in alphabetical order and separated by spaces. */
   readonly sent: string;
 }
 
@@ -105,7 +110,15 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
 async function post(address: string, fires: readonly string[], ensemble: string): Promise<void> {
   const body = fires.map((fired) => {
     const [alertname = '', pod] = fired.split(' ');
-    return { labels: { alertname, namespace: 'data', ensemble, ...(pod ? { pod } : {}) } };
+    return {
+      labels: {
+        alertname,
+        severity: SEVERITIES.get(alertname),
+        namespace: 'data',
+        ensemble,
+        ...(pod ? { pod } : {}),
+      },
+    };
   });
   await postJson(address, 'alerts', body);
 }
@@ -139,11 +152,10 @@ test('no alert inhibits a page for an outage', () => {
   assert.doesNotMatch(targets.join(), new RegExp(OUTAGE_PAGES.join('|')));
 });
 
-test('Alertmanager sends one notification for each fault, and no silence hides another page', {
+test('Alertmanager sends one notification for each cause, and no silence hides another page', {
   skip,
 }, async (t) => {
-  const known = new Set<string>(buildAlerts(DEFAULT_SETTINGS).map(({ name }) => name));
-  const { address, notifications, stop } = await startAlertmanager('2s');
+  const { address, notifications, stop } = await startAlertmanager(SPEED);
   t.after(stop);
   const listSent = (ensemble: string): string[] =>
     notifications
@@ -161,7 +173,7 @@ test('Alertmanager sends one notification for each fault, and no silence hides a
       check: () => listSent(ensemble)[0] ?? null,
     });
   for (const [ensemble, { fires, silenced }] of Object.entries(SCENARIOS)) {
-    for (const fired of fires) assert.ok(known.has(fired.split(' ')[0] ?? ''), fired);
+    for (const fired of fires) assert.ok(SEVERITIES.has(fired.split(' ')[0] ?? ''), fired);
     if (silenced !== undefined) await silence(address, silenced, ensemble);
     await post(address, fires, ensemble);
   }
@@ -170,5 +182,48 @@ test('Alertmanager sends one notification for each fault, and no silence hides a
   await post(address, ['QuorumLost'], 'last');
   await waitUntilSent('last');
   for (const [ensemble, { sent }] of Object.entries(SCENARIOS))
-    assert.deepEqual(listSent(ensemble), [sent], ensemble);
+    assert.deepEqual(listSent(ensemble).sort(), sent.split(' '), ensemble);
+});
+
+test("a page outlasts the route's interval, so that it cannot resolve before it is sent", () => {
+  const toMinutes = (duration = '') => Number(/^(\d+)m$/.exec(duration)?.[1]);
+  const intervalMinutes = toMinutes(buildPageRoute(DEFAULT_SETTINGS).group_interval);
+  for (const { name, keepFiringFor } of buildAlerts(DEFAULT_SETTINGS))
+    if (OUTAGE_PAGES.includes(name))
+      assert.ok(toMinutes(keepFiringFor) > 2 * intervalMinutes, name);
+});
+
+test('each outage opens one incident', { skip }, async (t) => {
+  const { address, notifications, stop } = await startAlertmanager(SPEED);
+  t.after(stop);
+  /** Sends an alert, and returns the next notification that contains it. */
+  const notify = async (alertname: string, reason: string, endsAt?: Date) => {
+    const earlier = notifications.length;
+    const labels = { alertname, reason, severity: 'critical', ensemble: 'zk' };
+    await postJson(address, 'alerts', [{ labels, endsAt }]);
+    return eventually({
+      what: `a notification for ${reason}`,
+      withinMs: TIMEOUT_MS,
+      check: () =>
+        notifications
+          .slice(earlier)
+          .find(({ alerts }) => alerts.some((alert) => alert.labels['reason'] === reason)) ?? null,
+    });
+  };
+  const first = await notify('QuorumLost', 'all-members-out');
+  await t.test('a changed reason continues the incident', async () => {
+    assert.equal((await notify('QuorumLost', 'no-majority')).groupKey, first.groupKey);
+    assert.equal((await notify('QuorumLost', 'all-members-out', new Date())).status, 'firing');
+  });
+  await t.test('another alert opens its own incident', async () => {
+    assert.notEqual((await notify('QuorumWritesFailing', 'memory-full')).groupKey, first.groupKey);
+  });
+  await t.test('the same alert pages again after it has resolved', async () => {
+    assert.equal((await notify('QuorumLost', 'no-majority', new Date())).status, 'resolved');
+    const { receiver, status } = await notify('QuorumLost', 'no-majority');
+    assert.deepEqual([receiver, status], ['pages', 'firing']);
+  });
+  await t.test("the user's own alerts stay on the parent route", async () => {
+    assert.equal((await notify('QuorumQueueDown', 'foreign')).groupKey, '{}:{}');
+  });
 });

@@ -566,3 +566,24 @@
   do: Route QuorumWritesFailing to the same receiver as QuorumLost.
   gone: []
   after: 0.7.0
+- what: Alertmanager's configuration has child routes that match only our alerts, and it groups pages by `alertname` too.
+  wasWrong: A second outage could join an acknowledged incident, or resolve before it was sent.
+  why: A pager opens one incident for each group.
+  do: >-
+    Add [the child routes](deploy/README.md#get-one-alert), copy the inhibit rules again, and restore your own top-level `group_by`. Keep your route for other critical alerts.
+    If you copied a keep list, copy it again.
+  isRequired: true
+  gone: []
+  after: 0.7.0
+- what: QuorumWarningFinding covers more findings, the new QuorumMemberFlapping reports a crash loop, and QuorumMembersMisnamed waits for five minutes.
+  wasWrong: Lasting faults raised no alert, while the ordinary replacement of a member did.
+  why: Each finding now declares its alerts.
+  do: Expect tickets for faults that were silent, and follow their findings.
+  gone: []
+  after: 0.7.0
+- what: QuorumLost has the reason `accepts-writes-alone` if a member still accepts writes, and `writable:max` is absent while the only sidecar of a larger ensemble has a stopped server.
+  wasWrong: The page led to a repair that discarded writes, and an installation counted as downtime.
+  why: The repair needs a backup first, and one member cannot speak for the others.
+  do: If you route or silence by `reason`, add the new value.
+  gone: []
+  after: 0.7.0

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import * as z from 'zod';
-import { buildAlertmanagerConfig } from '../../deploy/generate/prometheus/inhibition.ts';
+import { buildAlertmanagerConfig } from '../../deploy/generate/prometheus/alertmanager.ts';
 import { DEFAULT_SETTINGS } from '../../deploy/generate/prometheus/settings.ts';
 import { eventually } from './eventually.ts';
 import { freePort } from './free-port.ts';
@@ -17,6 +17,9 @@ const READY_MS = 60_000;
 const texts = z.record(z.string(), z.string());
 const notificationSchema = z.object({
   receiver: z.string(),
+  /** A pager opens one incident for each key. */
+  groupKey: z.string(),
+  status: z.enum(['firing', 'resolved']),
   alerts: z.array(z.object({ labels: texts, annotations: texts })),
 });
 
@@ -30,8 +33,8 @@ export interface Alertmanager {
   stop(): Promise<void>;
 }
 
-/** Starts Debian's Alertmanager on loopback, with the shipped routes and inhibit rules. */
-export async function startAlertmanager(groupWait?: string): Promise<Alertmanager> {
+/** Starts Debian's Alertmanager on loopback, with the shipped routes and inhibit rules. `speed` shortens the routes' timers. */
+export async function startAlertmanager(speed = 1): Promise<Alertmanager> {
   const notifications: Notification[] = [];
   const webhook = createServer(async (request, response) => {
     notifications.push({ ...notificationSchema.parse(await json(request)), atMs: Date.now() });
@@ -40,13 +43,23 @@ export async function startAlertmanager(groupWait?: string): Promise<Alertmanage
   await once(webhook, 'listening');
   const url = `http://127.0.0.1:${z.object({ port: z.int() }).parse(webhook.address()).port}/`;
   const shipped = buildAlertmanagerConfig(DEFAULT_SETTINGS);
+  const shorten = (duration: string): string =>
+    `${(Number.parseInt(duration, 10) * (duration.endsWith('m') ? 60_000 : 1000)) / speed}ms`;
   const folder = mkdtempSync(join(tmpdir(), 'quorum-probe-alertmanager-'));
   const file = join(folder, 'alertmanager.yml');
   writeFileSync(
     file,
     JSON.stringify({
       ...shipped,
-      route: { ...shipped.route, group_wait: groupWait ?? shipped.route.group_wait },
+      route: {
+        ...shipped.route,
+        group_wait: '0s',
+        routes: shipped.route.routes.map((route) => ({
+          ...route,
+          group_wait: shorten(route.group_wait),
+          group_interval: shorten(route.group_interval),
+        })),
+      },
       receivers: shipped.receivers.map(({ name }) => ({ name, webhook_configs: [{ url }] })),
     }),
   );

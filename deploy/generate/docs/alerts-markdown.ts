@@ -1,3 +1,5 @@
+import { stringify } from 'yaml';
+import { buildPageRoute } from '../prometheus/alertmanager.ts';
 import { buildAlerts } from '../prometheus/rules.ts';
 import { DEFAULT_SETTINGS } from '../prometheus/settings.ts';
 
@@ -8,4 +10,9 @@ export function renderCriticalAlerts(): string {
     .map(({ name }) => name);
   const links = [...new Set(names)].map((name) => `[${name}](#${name.toLowerCase()})`);
   return `These alerts have the severity \`critical\`: ${links.join(', ')}.\n`;
+}
+
+export function renderPageRoute(): string {
+  const yaml = stringify([buildPageRoute(DEFAULT_SETTINGS)], { lineWidth: 0 });
+  return `\`\`\`yaml\n${yaml}\`\`\`\n`;
 }

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { renderUpgradeNotes } from '../../../test/released/breaks.ts';
-import { renderCriticalAlerts } from './alerts-markdown.ts';
+import { renderCriticalAlerts, renderPageRoute } from './alerts-markdown.ts';
 import { renderFindings } from './findings-markdown.ts';
 import { renderListingFormats } from './listings-markdown.ts';
 import { renderLogCodes } from './log-codes-markdown.ts';
@@ -35,6 +35,7 @@ export const GENERATED_BLOCKS: readonly GeneratedBlock[] = [
   { page: 'CHANGELOG.md', name: 'upgrading-from-0.6.0', text: renderUpgradeNotes('0.6.0') },
   { page: 'CHANGELOG.md', name: 'upgrading-from-0.7.0', text: renderUpgradeNotes('0.7.0') },
   { page: 'README.md', name: 'statefulset', text: renderStatefulSetFields() },
+  { page: 'deploy/README.md', name: 'page-route', text: renderPageRoute() },
   { page: 'deploy/LOG-CODES.md', name: 'log-codes', text: renderLogCodes() },
   { page: 'deploy/PROFILES.md', name: 'systems', text: renderSystems() },
   { page: 'deploy/PROFILES.md', name: 'distributions', text: renderDistributions() },

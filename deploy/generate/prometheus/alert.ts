@@ -6,6 +6,15 @@ import type { AnnotationTemplates } from './templates.ts';
 /** The alerts that page for an outage. Each inhibits the warnings about its symptoms. */
 export const OUTAGE_ALERTS: readonly AlertName[] = ['QuorumLost', 'QuorumWritesFailing'];
 
+/** These pages inhibit most warnings about single members. */
+export const ENSEMBLE_PAGES: readonly AlertName[] = [
+  ...OUTAGE_ALERTS,
+  'QuorumNoLeader',
+  'QuorumTwoLeaders',
+  'QuorumMarginZero',
+  'QuorumSplitBrainRisk',
+];
+
 /** A split brain can cause other pages too, and their remedies would discard the writes of one side. */
 export const SPLIT_BRAIN_CAUTION = 'If QuorumTwoLeaders fires too, follow only that alert.';
 

@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { buildAlertmanagerConfig } from './inhibition.ts';
+import { buildAlertmanagerConfig } from './alertmanager.ts';
 import { buildCommentedRuleFile, buildPrometheusRule, formatGeneratedYaml } from './rules.ts';
 import { formatUsage, parseGeneratorArgs, type RuleSettings } from './settings.ts';
 

@@ -46,22 +46,3 @@ function buildRules(
     ];
   });
 }
-
-/**
- * Builds an Alertmanager configuration that sends the alerts of one ensemble as one notification group.
- * Users fill in the receivers.
- */
-export function buildAlertmanagerConfig(settings: RuleSettings) {
-  return {
-    route: {
-      receiver: 'tickets',
-      group_by: getGroupingLabels(settings),
-      group_wait: '30s',
-      group_interval: '5m',
-      repeat_interval: '12h',
-      routes: [{ matchers: ['severity="critical"'], receiver: 'pages' }],
-    },
-    receivers: [{ name: 'pages' }, { name: 'tickets' }],
-    inhibit_rules: buildInhibitRules(settings),
-  };
-}

@@ -1,19 +1,13 @@
 import type { AlertName } from '../../../src/model/alert-names.ts';
-import { type Alert, type AlertContext, OUTAGE_ALERTS } from './alert.ts';
+import { type Alert, type AlertContext, ENSEMBLE_PAGES } from './alert.ts';
 import { buildCertificateAlert } from './certificate-alert.ts';
+import { buildMemberFlappingAlert } from './flapping-alert.ts';
 import { formatLabels, matchFindings, maxBy } from './promql.ts';
 import type { RuleSettings } from './settings.ts';
 
 /** Expands to the code of the finding for which an alert fires. */
 const FINDING_LABEL = '{{ $labels.code }}';
 
-const ENSEMBLE_PAGES: readonly AlertName[] = [
-  ...OUTAGE_ALERTS,
-  'QuorumNoLeader',
-  'QuorumTwoLeaders',
-  'QuorumMarginZero',
-  'QuorumSplitBrainRisk',
-];
 const CAUSES: readonly AlertName[] = [
   'QuorumMeshLoopbackDelivery',
   'QuorumCommitsStalled',
@@ -29,6 +23,7 @@ export function buildMemberAlerts(context: AlertContext): readonly Alert[] {
     ...buildServerAlerts(context),
     ...buildConfigurationAlerts(context),
     buildCertificateAlert(context),
+    buildMemberFlappingAlert(context),
   ];
 }
 
@@ -229,12 +224,12 @@ function buildConfigurationAlerts({ settings, templates }: AlertContext): readon
     {
       name: 'QuorumMembersMisnamed',
       comment:
-        "For a minute, the sidecar's member list has differed from DNS, from its server or from the other sidecars.",
+        "For five minutes, the sidecar's member list has differed from DNS, from its server or from the other sidecars. Replacing a member makes the lists differ for less time.",
       expr: selectFindings(settings, 'QuorumMembersMisnamed'),
-      for: '1m',
+      for: '5m',
       severity: 'warning',
-      summary: `The probe in ${templates.pod} has an incorrect member list.`,
-      description: `The member list of the probe in ${templates.pod} does not match the real ensemble ({{ $labels.code }}). Its reports about missing members and the majority may be wrong.`,
+      summary: `The member list of the probe in ${templates.pod} differs from the ensemble.`,
+      description: `The member list of the probe in ${templates.pod} does not match the real ensemble ({{ $labels.code }}). Its reports about missing members and the majority may be wrong. If you are replacing a member, finish that first.`,
       explainedBy: FINDING_LABEL,
     },
   ];

@@ -1,11 +1,11 @@
 /**
  * The pages for an outage or a split brain. None inhibits another, because a silence for one would then
- * hide the other. Alertmanager's route puts them into one notification group instead.
+ * hide the other.
  */
 import { type AlertContext, type Page, SPLIT_BRAIN_CAUTION } from './alert.ts';
 import { listPodsOutOfQuorum, listPodsWith, listRecentFindings } from './member-lists.ts';
-import { countMembers, QUORUM_LOST, selectContradiction } from './outage-records.ts';
-import { formatLabels, maxBy } from './promql.ts';
+import { countMembers, QUORUM_LOST, selectContradiction, WRITES_ALONE } from './outage-records.ts';
+import { formatLabels, matchFindings, maxBy } from './promql.ts';
 
 /** An election or a failover takes less than this time. The sidecars' own timers use the same limit. */
 const UNBROKEN = '1m';
@@ -14,6 +14,9 @@ const KEEP_FIRING_FOR = '3m';
 /** If no sidecar gives evidence any more, the last evidence counts for this long. */
 const EVIDENCE_WINDOW = '10m';
 
+/** This member knows why writes fail, so QuorumWritesFailing sends the page. */
+const NAMES_REASON = `quorum_probe_writes_blocked == 1 and ${QUORUM_LOST}`;
+
 type OutagePage = Omit<Page, 'severity' | 'keepFiringFor'>;
 
 export function buildOutageAlerts(context: AlertContext): readonly Page[] {
@@ -21,11 +24,13 @@ export function buildOutageAlerts(context: AlertContext): readonly Page[] {
     buildTwoLeadersAlert(context),
     ...buildLostAlerts(context),
     ...buildWritesFailingAlerts(context),
+    buildWritesAloneAlert(context),
   ].map((page) => ({ ...page, severity: 'critical', keepFiringFor: KEEP_FIRING_FOR }));
 }
 
 function buildTwoLeadersAlert(context: AlertContext): OutagePage {
   const { settings, templates, records } = context;
+  const on = `on ${formatLabels(settings)}`;
   // This alert reads the gauge directly, because vmalert sees the result of a recording rule one evaluation
   // late. QuorumLost would then be sent first, and its remedy can discard the writes of one side.
   const primaries = '(quorum_probe_primary or last_over_time(quorum_probe_primary[40s])) == 1';
@@ -33,10 +38,12 @@ function buildTwoLeadersAlert(context: AlertContext): OutagePage {
     name: 'QuorumTwoLeaders',
     reason: 'two-primaries',
     comment:
-      'For a minute, several members have acted as the only writer: leaders, standalone servers or primaries. A partitioned leader steps down in less time. The range bridges a failed scrape, but is too short to let a former primary overlap with its successor for a minute. The last line serves sidecars before 0.7.0, which report only leaders.',
+      'For a minute, several members have acted as the only writer: leaders, standalone servers or primaries. A partitioned leader steps down in less time. The range bridges a failed scrape, but is too short to let a former primary overlap with its successor for a minute. The last two lines serve sidecars before 0.7.0, which report only leaders.',
     expr: [
       `${countMembers(settings, records, primaries)} > 1`,
-      `or on ${formatLabels(settings)} ${records.activeLeaders.record} > 1`,
+      `or ${on} ${records.groupPrimaries.record} > 1`,
+      `or ${on} ${records.activeLeaders.record} > 1`,
+      `  and ${on} (quorum_probe_in_quorum unless quorum_probe_primary)`,
     ].join('\n'),
     for: UNBROKEN,
     summary: `${templates.ensemble} has a split brain.`,
@@ -59,14 +66,14 @@ function buildLostAlerts(context: AlertContext): readonly OutagePage[] {
       reason: 'no-majority',
       explainedBy: 'no-majority',
       comment:
-        'A sidecar has seen no quorum for a minute, or repeatedly, and no member contradicts it. A member does so if it was in a quorum within 75 seconds and does not keep losing it. The last line continues the alert for ten minutes if the sidecars then give no evidence. That line alone would be one evaluation late on vmalert.',
+        'A sidecar has seen no quorum for a minute, or repeatedly, and no member contradicts it. A member does so if it was in a quorum within 75 seconds and does not keep losing it. A member that accepts writes alone has its own rule. The last line continues the alert for ten minutes if the sidecars then give no evidence. That line alone would be one evaluation late on vmalert.',
       expr: [
         `${maxBy(settings, [], QUORUM_LOST)} == 1`,
         `unless ${on} ${selectContradiction(settings, records)}`,
         `or ${on} ${isReported}`,
       ].join('\n'),
       summary,
-      description: `The members of ${ensemble} have been unable to form a majority for a minute, or they keep losing it. ${SPLIT_BRAIN_CAUTION}`,
+      description: `The members of ${ensemble} have been unable to form a majority for a minute, or they keep losing it. Stopped pods, the network and full disks are common causes. ${SPLIT_BRAIN_CAUTION}`,
       details,
     },
     {
@@ -77,7 +84,7 @@ function buildLostAlerts(context: AlertContext): readonly OutagePage[] {
         'No member has confirmed a quorum for a minute, but no sidecar reports the loss: the servers are stopped, or the sidecars have restarted or are older than 0.7.0. The other lines leave the outage to the rules above and below, and excuse an installation or a removal.',
       expr: [
         `${hasQuorum.record} == 0`,
-        `unless ${on} ${QUORUM_LOST} == 1`,
+        `unless ${on} (${QUORUM_LOST} == 1 or ${WRITES_ALONE} or ${NAMES_REASON})`,
         `unless ${isReported}`,
         `unless (${lostReplicas.record} and ${lostReplicas.record} offset ${UNBROKEN})`,
         `unless ${inMaintenance.record}`,
@@ -152,4 +159,24 @@ function buildWritesFailingAlerts(context: AlertContext): readonly OutagePage[] 
       details,
     },
   ];
+}
+
+function buildWritesAloneAlert(context: AlertContext): OutagePage {
+  const { settings, templates, records } = context;
+  const { ensemble } = templates;
+  return {
+    name: 'QuorumLost',
+    reason: 'accepts-writes-alone',
+    explainedBy: 'accepts-writes-alone',
+    comment:
+      'For a minute, a member has accepted writes without the others, and no member has been in a quorum. If the others have one, QuorumTwoLeaders sends the page.',
+    expr: [
+      maxBy(settings, [], WRITES_ALONE),
+      `unless on ${formatLabels(settings)} (quorum_probe_in_quorum == 1 unless ${QUORUM_LOST} == 1 or ${records.inMaintenance.record})`,
+    ].join('\n'),
+    for: UNBROKEN,
+    summary: `${ensemble} has no quorum, but a member accepts writes alone.`,
+    description: `A member of ${ensemble} accepts writes without the others. Restoring the other members can discard those writes, so back up its data first. ${SPLIT_BRAIN_CAUTION}`,
+    details: `Accepting writes:${listPodsWith(context, 'quorum_probe_finding', matchFindings('QuorumLost'))}.`,
+  };
 }

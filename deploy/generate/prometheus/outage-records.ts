@@ -4,7 +4,7 @@
  */
 import { listFindingCodes } from '../../../src/model/findings.ts';
 import { excludeDeparted, type MemberRecords } from './member-records.ts';
-import { formatLabels, maxBy, type RecordingRule } from './promql.ts';
+import { formatLabels, matchFindings, maxBy, type RecordingRule } from './promql.ts';
 import type { ReplicaRecords } from './replica-records.ts';
 import type { RuleSettings } from './settings.ts';
 
@@ -14,6 +14,7 @@ export type OutageRecords = Readonly<
     | 'quorumLost'
     | 'writesFailing'
     | 'activeLeaders'
+    | 'groupPrimaries'
     | 'hasQuorum'
     | 'olderWritesBlocked'
     | 'writable',
@@ -25,6 +26,8 @@ type Inputs = MemberRecords & ReplicaRecords;
 
 /** Every sidecar since 0.7.0 exports this gauge, so its absence identifies an older one. */
 export const QUORUM_LOST = 'quorum_probe_quorum_lost';
+/** This state has its own page, because the usual repair of a lost quorum would discard writes. */
+export const WRITES_ALONE = `quorum_probe_finding{${matchFindings('QuorumLost')}} == 1`;
 const WRITES_BLOCKED = 'quorum_probe_writes_blocked';
 const LEADERS = 'quorum_probe_member_role{role="leader"} == 1';
 const OUT_OF_QUORUM = 'quorum_probe_in_quorum == 0';
@@ -51,21 +54,23 @@ export function buildOutageRecords(settings: RuleSettings, inputs: Inputs): Outa
       expr: maxBy(settings, ['reason'], 'quorum_probe_writes_failing'),
     },
     activeLeaders,
+    groupPrimaries: buildGroupPrimariesRecord(settings, inputs),
     hasQuorum,
     olderWritesBlocked,
     writable: {
       comment:
-        '1 if the ensemble has a quorum and no member reports blocked writes. The sidecars send no write, so this does not prove that a write would commit.',
+        '1 if the ensemble has a quorum and no member reports blocked writes. The sidecars send no write, so this does not prove that a write would commit. The record is absent if the scraped members are out of the quorum but cannot speak for the ensemble.',
       record: `${level}:writable:max`,
       expr: [
         `0 * ${maxBy(settings, [], `${WRITES_BLOCKED} == 1 or ${olderWritesBlocked.record}`)}`,
         `or on ${ensemble} ${hasQuorum.record}`,
+        `  unless (${hasQuorum.record} == 0 and ${inMaintenance.record} unless on ${ensemble} quorum_probe_voters == 1)`,
       ].join('\n'),
     },
   };
 }
 
-/** Selects the evidence against a member's report of a lost quorum. The result is in parentheses. */
+/** Selects the evidence against a member's report of an ordinary lost quorum. The result is in parentheses. */
 export function selectContradiction(
   settings: RuleSettings,
   { departed, inMaintenance }: Pick<MemberRecords & OutageRecords, 'departed' | 'inMaintenance'>,
@@ -75,7 +80,7 @@ export function selectContradiction(
     // The range bridges an election or a failed scrape, and is empty if scrapes are further apart.
     `  (max_over_time(quorum_probe_in_quorum[75s]) or quorum_probe_in_quorum) == 1 unless ${QUORUM_LOST} == 1`,
     `  ${excludeDeparted(settings, departed)}`,
-    `  or ${inMaintenance.record}`,
+    `  or ${inMaintenance.record} or ${WRITES_ALONE}`,
     ')',
   ].join('\n');
 }
@@ -124,6 +129,21 @@ function buildActiveLeadersRecord(settings: RuleSettings, inputs: Inputs): Recor
       'The number of leaders. A hung former leader keeps its role, so leaders that are known to be out of the quorum do not count.',
     record: `${settings.by.join('_')}:active_leaders:count`,
     expr: countMembers(settings, inputs, `${LEADERS} unless ignoring (role) ${OUT_OF_QUORUM}`),
+  };
+}
+
+function buildGroupPrimariesRecord(settings: RuleSettings, { departed }: Inputs): RecordingRule {
+  const ensemble = formatLabels(settings);
+  return {
+    comment:
+      'The largest number of members that accept the writes of one monitored group. The value of the gauge identifies the group, and the range bridges a failed scrape.',
+    record: `${settings.by.join('_')}:group_primaries:max`,
+    expr: [
+      `max by ${ensemble} (count_values by ${ensemble} ("primary_group", max by ${formatLabels(settings, 'pod', 'instance')} (`,
+      '  (quorum_probe_primary_group or last_over_time(quorum_probe_primary_group[40s])) > 0',
+      `  ${excludeDeparted(settings, departed)}`,
+      ')))',
+    ].join('\n'),
   };
 }
 

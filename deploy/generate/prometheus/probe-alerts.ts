@@ -66,8 +66,8 @@ function buildErrorAlerts({ settings, templates }: AlertContext): readonly Alert
     {
       name: 'QuorumProbeStale',
       comment:
-        "For a minute, the sidecar's last scan has been over a minute old when Prometheus scraped it. The age of the sample itself does not count.",
-      expr: `timestamp(${LAST_SCAN}) - ${LAST_SCAN} > 60`,
+        "For a minute, the sidecar's last scan has been over a minute old when Prometheus scraped it. The age of the sample itself does not count. If the timestamp still advances, the sidecar's clock is only behind.",
+      expr: `timestamp(${LAST_SCAN}) - ${LAST_SCAN} > 60\nunless ${LAST_SCAN} != ${LAST_SCAN} offset 1m`,
       for: '1m',
       severity: 'warning',
       summary: `The probe in ${templates.pod} no longer reads the socket table.`,

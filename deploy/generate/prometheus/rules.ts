@@ -40,7 +40,8 @@ const PAGING_INTERVAL = '30s';
 const SLOW_INTERVAL = '2m';
 
 /**
- * Lists the groups. A ruler evaluates each group in order, so a record precedes the rules that read it.
+ * Lists the groups. A ruler evaluates each group in order, so a rule sees a later record one evaluation late.
+ * Users patch the rules by position, so a new rule must still go to the end of its group.
  * Mimir accepts at most 20 rules in a group by default.
  */
 function listGroups(settings: RuleSettings): readonly Group<RecordingRule | Alert>[] {
@@ -71,6 +72,7 @@ function listGroups(settings: RuleSettings): readonly Group<RecordingRule | Aler
         records.olderWritesBlocked,
         records.writable,
         ...buildOutageAlerts(context),
+        records.groupPrimaries,
       ],
     },
     {

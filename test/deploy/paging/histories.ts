@@ -49,6 +49,9 @@ function inTurn(listPhases: (place: (pod: Pod) => State) => Phase[]): Phase[] {
 export const UNBROKEN_OUTAGES: readonly History[] = [
   defineOutage('a lost quorum', [[300, LOST]]),
   defineOutage('two pods are gone', [[420, pods(OUT)]]),
+  defineOutage('the last pod runs standalone', [
+    [300, pods({ ...STANDALONE, findings: ['accepts-writes-alone'] })],
+  ]),
   defineOutage('two servers are stopped', [[420, pods(STOPPED, STOPPED, OUT)]]),
   defineOutage('all servers are stopped', [[420, ALL_STOPPED]]),
   defineOutage('the server of a single voter stops', [[420, alone(STOPPED)]], {
@@ -64,7 +67,7 @@ export const UNBROKEN_OUTAGES: readonly History[] = [
   ]),
   defineOutage('a total outage shows only in the status metrics, in exported_namespace', [
     [
-      180,
+      300,
       {
         pods: [],
         kube: {
@@ -112,7 +115,7 @@ const CHANGING_OUTAGES: readonly History[] = [
   defineOutage('the last pod stays ready after its node has failed', [
     [120, LOST],
     [120, withReplicas(1, NO_PODS)],
-    [120, ALL_DOWN],
+    [300, ALL_DOWN],
   ]),
   defineOutage('kube-state-metrics restarts in a total outage', [
     [120, ALL_DOWN],

@@ -27,7 +27,7 @@ export interface History {
   readonly states: readonly State[];
   /** Without an outage, every page is false. */
   readonly outage?: { readonly startSeconds: number; readonly endSeconds: number };
-  /** A split brain counts as missed unless QuorumTwoLeaders is in the first notification. */
+  /** A split brain counts as missed unless QuorumTwoLeaders fires before the first notification is sent. */
   readonly isSplitBrain?: boolean;
 }
 

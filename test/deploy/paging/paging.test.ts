@@ -43,6 +43,7 @@ test('an unbroken outage sends one page with its reason within two minutes', { s
   const expected: Readonly<Record<string, string>> = {
     'a lost quorum': 'QuorumLost no-majority',
     'two pods are gone': 'QuorumLost no-majority',
+    'the last pod runs standalone': 'QuorumLost accepts-writes-alone',
     'two servers are stopped': 'QuorumLost no-majority',
     'the server of a single voter stops': 'QuorumLost no-majority',
     'all servers are stopped': 'QuorumLost all-members-out',

@@ -30,11 +30,9 @@ const POLL_MS = 5000;
 /** vmalert's default delay of 30 s comes on top of the two minutes, so it can miss a shorter outage. */
 const MIN_OUTAGE_SECONDS = 180;
 
-/**
- * Each of the records before `no-pods` costs vmalert one evaluation, so that page can take over three
- * minutes. It may come after the end of the total outage in these histories.
- */
-const TOO_SHORT_FOR_VMALERT = [
+/** Each of the records before `no-pods` costs vmalert one evaluation, so that page is the slowest. */
+const DEADLINE_SECONDS = 270;
+const TOTAL_OUTAGES = [
   'a total outage shows only in the status metrics, in exported_namespace',
   'the last pod stays ready after its node has failed',
 ];
@@ -94,9 +92,13 @@ test('the shipped rules and dashboards work on other stacks', { skip }, async (t
       subtest.diagnostic(
         `${histories.length} histories, ${delays.length} pages, median delay ${delays[delays.length >> 1]} s`,
       );
-      const excused = name === 'vmalert' ? TOO_SHORT_FOR_VMALERT : [];
+      for (const total of TOTAL_OUTAGES) {
+        const delaySeconds = results.find((result) => result.name === total)?.delaySeconds;
+        subtest.diagnostic(`${total}: ${delaySeconds} s`);
+        assert.ok(delaySeconds !== undefined && delaySeconds <= DEADLINE_SECONDS, total);
+      }
       assert.deepEqual(
-        results.filter((result) => result.faults.length > 0 && !excused.includes(result.name)),
+        results.filter(({ faults }) => faults.length > 0),
         [],
       );
     });

@@ -63,7 +63,11 @@ export async function startPager({ samplers }: Lab): Promise<Pager> {
       const startMs = Date.now();
       try {
         const timeoutMs = outages.length > 0 ? PAGE_TIMEOUT_MS : PAGE_LIMIT_MS;
-        while (listPages().length === 0 && Date.now() - startMs < timeoutMs) await sleep(500);
+        while (
+          !listPages().some((page) => reportsOutage(page, outages)) &&
+          Date.now() - startMs < timeoutMs
+        )
+          await sleep(500);
         if (outages.length > 0) return assertOnePage(listPages(), outages, startMs);
         // An alert that fires now would reach the pager after `group_wait`.
         const firing = await prometheus.query(
@@ -80,19 +84,29 @@ export async function startPager({ samplers }: Lab): Promise<Pager> {
   };
 }
 
+function listAlerts({ alerts }: Notification): string[] {
+  return alerts.map(({ labels }) => `${labels['alertname']} ${labels['reason']}`);
+}
+
+function reportsOutage(page: Notification, outages: readonly string[]): boolean {
+  return outages.some((name) =>
+    listAlerts(page).includes(ALERT_BY_OUTAGE[name] ?? `QuorumWritesFailing ${name}`),
+  );
+}
+
 function assertOnePage(
   pages: readonly Notification[],
   outages: readonly string[],
   startMs: number,
 ): string {
-  const [page] = pages;
-  assert.ok(page && pages.length === 1, `there were ${pages.length} pages`);
-  const sent = page.alerts.map(({ labels }) => `${labels['alertname']} ${labels['reason']}`);
-  const expected = outages.map((name) => ALERT_BY_OUTAGE[name] ?? `QuorumWritesFailing ${name}`);
+  const page = pages.find((one) => reportsOutage(one, outages));
+  // Writers that have no quorum also fire QuorumLost, which has its own notification.
+  const maxPages = outages.includes('split-brain') ? 2 : 1;
   assert.ok(
-    sent.some((alert) => expected.includes(alert)),
-    `the page has only ${sent.join(', ')}`,
+    page && pages.length <= maxPages,
+    `the pages were: ${pages.map(listAlerts).join('; ')}`,
   );
+  const sent = listAlerts(page);
   for (const { annotations } of page.alerts)
     assert.match(annotations['description'] ?? '', /lab\/db.*diagnose statefulset\/db -n lab/);
   const delayMs = page.atMs - startMs;
