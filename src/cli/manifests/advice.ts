@@ -16,9 +16,9 @@ import {
   explainMissingQuorumOfSet,
   listMissingConfigMaps,
   listServerSettings,
-  type Manifests,
 } from './declared-config.ts';
 import { adviseOnResources } from './fit.ts';
+import type { Manifests } from './grouped-manifests.ts';
 import { listHeldContainers } from './hold.ts';
 import { adviseOnLogin, hasLogin, needsStatusForVoters } from './login.ts';
 import { findServerInTemplate, listAppContainers, type StatefulSet } from './manifest.ts';

@@ -8,7 +8,8 @@ import {
   formatBudgetLimit,
 } from '../kubernetes/disruption-budget.ts';
 import { type DisruptionBudgetObject, parsePods } from '../kubernetes/objects.ts';
-import { findNonVotingRoleSetting, type Manifests } from './declared-config.ts';
+import { findNonVotingRoleSetting } from './declared-config.ts';
+import type { Manifests } from './grouped-manifests.ts';
 import { getInjectedPodLabels, isSameNamespace, type StatefulSet } from './manifest.ts';
 import type { Advice } from './messages.ts';
 import type { EnvOverrides } from './sidecar.ts';

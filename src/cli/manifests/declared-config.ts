@@ -1,4 +1,5 @@
-import { MAX_REPLICAS, TooManyReplicasError } from '../../model/input-limits.ts';
+/** Reads the ports, members and login that the manifests declare for a server. */
+
 import type { LoginKey } from '../../model/login-key.ts';
 import { stripDomain } from '../../model/member-names.ts';
 import {
@@ -15,29 +16,20 @@ import {
   type ServerConfigSetting,
 } from '../../profiles/from-settings.ts';
 import { formatPorts, PROFILES } from '../../profiles/index.ts';
-import { matchesSelector } from '../kubernetes/label-selector.ts';
 import type { LoginSources } from '../kubernetes/login-sources.ts';
-import {
-  type ConfigMapObject,
-  type ContainerObject,
-  type DisruptionBudgetObject,
-  parseConfigMaps,
-  parseDisruptionBudgets,
-  parseSecrets,
-  type ServiceObject,
-} from '../kubernetes/objects.ts';
+import { type ContainerObject, parseSecrets } from '../kubernetes/objects.ts';
 import { deriveServerAccess, type ServerAccess } from '../kubernetes/pod-login.ts';
 import { listConfigMapNames, listDeclaredPorts, summarizeContainer } from '../kubernetes/pods.ts';
 import { readServerSettings } from '../kubernetes/server-settings.ts';
-import { POD_NAME_LABEL } from '../kubernetes/stateful-set.ts';
+import type { Manifests } from './grouped-manifests.ts';
 import {
   findServerInTemplate,
-  formatObjectName,
   isSameNamespace,
   listAppContainers,
   type StatefulSet,
 } from './manifest.ts';
 import { findEnsembleOwner, findNonVoterLabel, haveSameOwner } from './owners.ts';
+import { listPods, type Member, type Pod, resolvePods } from './resolve-pods.ts';
 import type { EnvOverrides } from './sidecar.ts';
 
 /**
@@ -65,29 +57,6 @@ interface EnvOverridesWithWarnings {
 }
 
 export const NO_ENV_OVERRIDES: EnvOverridesWithWarnings = { overrides: {}, unclear: [] };
-
-/** The Kubernetes objects in the manifests that were passed to `inject`, grouped by kind. */
-export interface Manifests {
-  readonly sets: readonly StatefulSet[];
-  readonly objects: readonly unknown[];
-  readonly services: readonly ServiceObject[];
-  readonly configMaps: readonly ConfigMapObject[];
-  readonly budgets: readonly DisruptionBudgetObject[];
-}
-
-export function groupManifestsByKind(
-  sets: readonly StatefulSet[],
-  services: readonly ServiceObject[],
-  objects: readonly unknown[],
-): Manifests {
-  return {
-    sets,
-    objects,
-    services,
-    configMaps: parseConfigMaps(objects),
-    budgets: parseDisruptionBudgets(objects),
-  };
-}
 
 export function readServerConfigFromManifests(
   set: StatefulSet,
@@ -189,52 +158,6 @@ function readSettings(
     named.length > 0 ? named.includes(name) : !elsewhere.includes(name),
   );
   return readServerSettings([server], maps, files);
-}
-
-interface Member {
-  /** The DNS name, relative to the namespace. */
-  readonly name: string;
-  readonly isObserver: boolean;
-}
-
-interface Pod extends Member {
-  readonly set: StatefulSet;
-}
-
-/** Lists the pods of a StatefulSet. A set that is scaled to zero counts as having one pod. */
-export function listPods(set: StatefulSet): Pod[] {
-  const { replicas, ordinals, serviceName } = set.spec;
-  const first = ordinals?.start ?? 0;
-  const domain = serviceName ? `.${serviceName}` : '';
-  const count = Math.max(replicas ?? 1, 1);
-  if (count > MAX_REPLICAS) throw new TooManyReplicasError(formatObjectName(set), count);
-  return Array.from({ length: count }, (_, index) => ({
-    name: `${set.metadata.name}-${first + index}${domain}`,
-    isObserver: false,
-    set,
-  }));
-}
-
-/**
- * Finds the pods that a host name in the server's configured member list refers to. The host name
- * may be that of a pod or of a Service in the input manifests.
- */
-export function resolvePods(host: string, set: StatefulSet, { sets, services }: Manifests): Pod[] {
-  // In a member list, 0.0.0.0 means the server itself. This notation is common if each member has
-  // its own StatefulSet.
-  if (host === '0.0.0.0') return listPods(set);
-  const pods = sets.filter((one) => isSameNamespace(one, set)).flatMap(listPods);
-  const label = stripDomain(host);
-  const same = pods.filter(({ name }) => stripDomain(name) === label);
-  if (same.length > 0) return same;
-  const selector = services.find((one) => one.metadata.name === label && isSameNamespace(one, set))
-    ?.spec.selector;
-  return pods.filter(({ name, set: { spec } }) => {
-    const own = { [POD_NAME_LABEL]: stripDomain(name) };
-    return selector
-      ? matchesSelector(selector, { ...spec.template.metadata?.labels, ...own })
-      : spec.serviceName === label;
-  });
 }
 
 /**

@@ -1,8 +1,8 @@
 /** Applies an addition or a removal of the sidecar to all documents of the input. */
 import { isDeepStrictEqual } from 'node:util';
 import { applyObjectChanges } from './apply-changes.ts';
-import type { Manifests } from './declared-config.ts';
 import { type ManifestDocument, parseEditedDocument } from './documents.ts';
+import type { Manifests } from './grouped-manifests.ts';
 import type { InjectResult } from './messages.ts';
 import { addPeerRules, removePeerRules } from './peer-rules.ts';
 import { type Removal, removeSidecars } from './remove.ts';

@@ -6,7 +6,8 @@ import { overridePorts, PROFILES } from '../../profiles/index.ts';
 import { buildConnectRetryEnvoyFilter } from '../../report/findings/mesh-remedies.ts';
 import { DATAPLANE_MODE_LABEL } from '../kubernetes/mesh-redirection.ts';
 import { parseEnvoyFilters, parseNamespaces } from '../kubernetes/objects.ts';
-import { listServerSettings, type Manifests } from './declared-config.ts';
+import { listServerSettings } from './declared-config.ts';
+import type { Manifests } from './grouped-manifests.ts';
 import { formatObjectName, isSameNamespace, type StatefulSet } from './manifest.ts';
 import { type Advice, createNote } from './messages.ts';
 import {

@@ -5,7 +5,7 @@ import { labelSelectorSchema } from '../kubernetes/label-selector.ts';
 import { parseNetworkPolicies } from '../kubernetes/network-policies.ts';
 import { CONTAINER_NAME } from '../kubernetes/pods.ts';
 import { formatDocument } from './admission-policy.ts';
-import type { Manifests } from './declared-config.ts';
+import type { Manifests } from './grouped-manifests.ts';
 import { formatObjectName, getPodSelector, isSameNamespace } from './manifest.ts';
 import { createNote, type InjectResult, listMessagesAbout, type Message } from './messages.ts';
 import {

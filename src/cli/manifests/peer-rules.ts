@@ -13,8 +13,8 @@ import {
 } from '../kubernetes/network-policies.ts';
 import { tryParseJson } from '../kubernetes/objects.ts';
 import { applyObjectChanges } from './apply-changes.ts';
-import type { Manifests } from './declared-config.ts';
 import { type ManifestDocument, parseEditedDocument } from './documents.ts';
+import type { Manifests } from './grouped-manifests.ts';
 import { formatObjectName, isSameNamespace, type StatefulSet } from './manifest.ts';
 import { createNote, type Message } from './messages.ts';
 import {

@@ -1,6 +1,8 @@
-import { type Manifests, readServerConfigFromManifests, resolvePods } from './declared-config.ts';
+import { readServerConfigFromManifests } from './declared-config.ts';
+import type { Manifests } from './grouped-manifests.ts';
 import { isSameNamespace, type StatefulSet } from './manifest.ts';
 import { detectSystemOfSet, findInjectedSidecar } from './plan.ts';
+import { resolvePods } from './resolve-pods.ts';
 import { type EditedSet, findSplitEnsemble, listNames } from './restarts.ts';
 
 /**

@@ -20,13 +20,13 @@ import {
   findNonVotingRoleSetting,
   isSetRunningSystem,
   listServerSettings,
-  type Manifests,
   NO_ENV_OVERRIDES,
   readServerAccess,
   readServerConfigFromManifests,
   summarizeContainersWithConfigMaps,
 } from './declared-config.ts';
 import { chooseFittedFields } from './fit.ts';
+import type { Manifests } from './grouped-manifests.ts';
 import { listHeldContainers } from './hold.ts';
 import { FIRST_RELEASES, isOlderThan } from './image-release.ts';
 import { assertGateHasLogin } from './login.ts';

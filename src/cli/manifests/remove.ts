@@ -6,12 +6,9 @@ import { usesOnDeleteStrategy } from '../kubernetes/stateful-set.ts';
 import { adviseOnApplying } from './advice.ts';
 import { applyObjectChanges } from './apply-changes.ts';
 import { type Ensemble, warnAboutTooFewVoters } from './availability.ts';
-import {
-  findNonVotingRoleSetting,
-  type Manifests,
-  readServerConfigFromManifests,
-} from './declared-config.ts';
+import { findNonVotingRoleSetting, readServerConfigFromManifests } from './declared-config.ts';
 import { reparseStatefulSets, type StatefulSetInDocument } from './documents.ts';
+import type { Manifests } from './grouped-manifests.ts';
 import { formatObjectName, listQuorumProbeContainers, type StatefulSet } from './manifest.ts';
 import { type Advice, createNote, listMessagesAbout } from './messages.ts';
 import { detectSystemOfSet, findInjectedSidecar } from './plan.ts';

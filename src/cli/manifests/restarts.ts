@@ -7,16 +7,12 @@ import { readDeclaredVoters } from '../../profiles/from-settings.ts';
 import { formatFailoverFlag } from '../kubernetes/failover-flag.ts';
 import { requiresManualPodReplacement, usesOnDeleteStrategy } from '../kubernetes/stateful-set.ts';
 import type { Ensemble } from './availability.ts';
-import {
-  listPods,
-  listServerSettings,
-  listVotingPods,
-  type Manifests,
-  resolvePods,
-} from './declared-config.ts';
+import { listServerSettings, listVotingPods } from './declared-config.ts';
+import type { Manifests } from './grouped-manifests.ts';
 import type { LoginOptions } from './login.ts';
 import { formatObjectName, isGated, isServiceOfSet, type StatefulSet } from './manifest.ts';
 import { type Advice, type InjectResult, listMessagesAbout, type Message } from './messages.ts';
+import { listPods, resolvePods } from './resolve-pods.ts';
 import {
   formatLoginFlag,
   formatNamespaceFlag,

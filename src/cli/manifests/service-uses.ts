@@ -6,7 +6,7 @@
 import { hasServiceLookupInImage } from '../../profiles/detect.ts';
 import { parseWorkloads, type Workload } from '../kubernetes/objects.ts';
 import { summarizeContainer } from '../kubernetes/pods.ts';
-import type { Manifests } from './declared-config.ts';
+import type { Manifests } from './grouped-manifests.ts';
 import { isSameNamespace, listAppContainers, type StatefulSet } from './manifest.ts';
 import { LOOP_START, listStartScripts, type StartScript } from './start-scripts.ts';
 

@@ -11,7 +11,8 @@ import { readDeclaredPorts, readDeclaredVoters } from '../../profiles/from-setti
 import { PROFILES } from '../../profiles/index.ts';
 import type { ServiceObject } from '../kubernetes/objects.ts';
 import { listDeclaredPorts } from '../kubernetes/pods.ts';
-import { listServerSettings, type Manifests } from './declared-config.ts';
+import { listServerSettings } from './declared-config.ts';
+import type { Manifests } from './grouped-manifests.ts';
 import {
   findHeadlessService,
   findServerInTemplate,

@@ -7,7 +7,7 @@ import { stripDomain } from '../../model/member-names.ts';
 import type { ContainerObject, Workload } from '../kubernetes/objects.ts';
 import { isQuorumProbeContainer, listConfigMapNames } from '../kubernetes/pods.ts';
 import { hasParallelPodManagement } from '../kubernetes/stateful-set.ts';
-import type { Manifests } from './declared-config.ts';
+import type { Manifests } from './grouped-manifests.ts';
 import { isSameNamespace, type StatefulSet } from './manifest.ts';
 import type { Advice } from './messages.ts';
 

@@ -10,8 +10,8 @@ import {
   type MatchCondition,
 } from './admission-policy.ts';
 import { listInjectionWarnings } from './advice.ts';
-import type { Manifests } from './declared-config.ts';
 import { buildFitRules } from './fit.ts';
+import type { Manifests } from './grouped-manifests.ts';
 import {
   findHeadlessService,
   formatObjectName,

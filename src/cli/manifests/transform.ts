@@ -3,8 +3,8 @@
 import { adviseOnApplying, listInjectionWarnings } from './advice.ts';
 import { applyObjectChanges, type ObjectChanges } from './apply-changes.ts';
 import { hasMajority } from './availability.ts';
-import type { Manifests } from './declared-config.ts';
 import { reparseStatefulSets, type StatefulSetInDocument } from './documents.ts';
+import type { Manifests } from './grouped-manifests.ts';
 import { formatObjectName, listAppContainers, type StatefulSet } from './manifest.ts';
 import { planPeerQueriesInMesh } from './mesh.ts';
 import { createNote, listMessagesAbout, type Message } from './messages.ts';

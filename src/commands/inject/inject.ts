@@ -2,9 +2,9 @@ import { dirname, join } from 'node:path';
 import { getHeapStatistics } from 'node:v8';
 import { parse } from 'yaml';
 import { resolveNamespace } from '../../cli/manifests/admission-policy.ts';
-import { groupManifestsByKind } from '../../cli/manifests/declared-config.ts';
 import { parseManifests } from '../../cli/manifests/documents.ts';
 import { editDocuments } from '../../cli/manifests/edit.ts';
+import { groupManifestsByKind } from '../../cli/manifests/grouped-manifests.ts';
 import {
   findStatefulSetsWithInvalidReplicas,
   type StatefulSet,

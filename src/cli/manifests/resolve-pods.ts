@@ -1,0 +1,54 @@
+/** Finds the pods that the StatefulSets of the input will have, and the host names that refer to them. */
+
+import { MAX_REPLICAS, TooManyReplicasError } from '../../model/input-limits.ts';
+import { stripDomain } from '../../model/member-names.ts';
+import { matchesSelector } from '../kubernetes/label-selector.ts';
+import { POD_NAME_LABEL } from '../kubernetes/stateful-set.ts';
+import type { Manifests } from './grouped-manifests.ts';
+import { formatObjectName, isSameNamespace, type StatefulSet } from './manifest.ts';
+
+export interface Member {
+  /** The DNS name, relative to the namespace. */
+  readonly name: string;
+  readonly isObserver: boolean;
+}
+
+export interface Pod extends Member {
+  readonly set: StatefulSet;
+}
+
+/** Lists the pods of a StatefulSet. A set that is scaled to zero counts as having one pod. */
+export function listPods(set: StatefulSet): Pod[] {
+  const { replicas, ordinals, serviceName } = set.spec;
+  const first = ordinals?.start ?? 0;
+  const domain = serviceName ? `.${serviceName}` : '';
+  const count = Math.max(replicas ?? 1, 1);
+  if (count > MAX_REPLICAS) throw new TooManyReplicasError(formatObjectName(set), count);
+  return Array.from({ length: count }, (_, index) => ({
+    name: `${set.metadata.name}-${first + index}${domain}`,
+    isObserver: false,
+    set,
+  }));
+}
+
+/**
+ * Finds the pods that a host name in the server's configured member list refers to. The host name
+ * may be that of a pod or of a Service in the input manifests.
+ */
+export function resolvePods(host: string, set: StatefulSet, { sets, services }: Manifests): Pod[] {
+  // In a member list, 0.0.0.0 means the server itself. This notation is common if each member has
+  // its own StatefulSet.
+  if (host === '0.0.0.0') return listPods(set);
+  const pods = sets.filter((one) => isSameNamespace(one, set)).flatMap(listPods);
+  const label = stripDomain(host);
+  const same = pods.filter(({ name }) => stripDomain(name) === label);
+  if (same.length > 0) return same;
+  const selector = services.find((one) => one.metadata.name === label && isSameNamespace(one, set))
+    ?.spec.selector;
+  return pods.filter(({ name, set: { spec } }) => {
+    const own = { [POD_NAME_LABEL]: stripDomain(name) };
+    return selector
+      ? matchesSelector(selector, { ...spec.template.metadata?.labels, ...own })
+      : spec.serviceName === label;
+  });
+}
