@@ -182,7 +182,11 @@ test('Alertmanager sends one notification for each cause, and no silence hides a
   await post(address, ['QuorumLost'], 'last');
   await waitUntilSent('last');
   for (const [ensemble, { sent }] of Object.entries(SCENARIOS))
-    assert.deepEqual(listSent(ensemble).sort(), sent.split(' '), ensemble);
+    assert.deepEqual(
+      listSent(ensemble).sort((a, b) => a.localeCompare(b)),
+      sent.split(' '),
+      ensemble,
+    );
 });
 
 test("a page outlasts the route's interval, so that it cannot resolve before it is sent", () => {

@@ -13,6 +13,7 @@ import { NAME } from '../acceptance/servers.ts';
 const TIMEOUT_MS = 240_000;
 /** This time replaces the rules' `interval` and `keep_firing_for` and the route's `group_wait`, which would double the length of a drill. */
 const SHORT_WAIT = '5s';
+const ROUTE_SPEED = 6;
 
 export interface Pager {
   /** Waits until the pager receives this alert, and returns its description. */
@@ -30,7 +31,7 @@ export async function startPager({ namespace, servers, shell, pods }: Deployment
       labels: { namespace, ensemble: NAME, pod },
     })),
   );
-  const alertmanager = await startAlertmanager(SHORT_WAIT);
+  const alertmanager = await startAlertmanager(ROUTE_SPEED);
   const groups = buildRuleFile(DEFAULT_SETTINGS).groups.map((group) => ({
     ...group,
     interval: SHORT_WAIT,
