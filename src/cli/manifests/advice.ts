@@ -1,5 +1,4 @@
 import * as z from 'zod';
-import { listDataServerPorts } from '../../collectors/server/stop-requirements.ts';
 import { getBuiltInProfile } from '../../config/values.ts';
 import { isContainerRunningDataServer } from '../../profiles/detect.ts';
 import {
@@ -7,6 +6,7 @@ import {
   readDeclaredVoters,
   readDeclaredWeights,
 } from '../../profiles/from-settings.ts';
+import { DETECTION_RULES } from '../../profiles/index.ts';
 import { OPERATORS } from '../../profiles/operators.ts';
 import type { ContainerObject } from '../kubernetes/objects.ts';
 import { summarizeContainer } from '../kubernetes/pods.ts';
@@ -195,7 +195,9 @@ function adviseOnNonVotingReplicas(plan: SidecarPlan): Advice {
 /** A sidecar queries only the servers in its own pod. One container can run both the voter and the data server. */
 function warnAboutSeparateDataServers(set: StatefulSet, plan: SidecarPlan): Advice {
   const profile = getBuiltInProfile(plan.profile);
-  const dataPorts = listDataServerPorts(profile);
+  const dataPorts = profile.ports
+    .filter(({ role }) => DETECTION_RULES.get(plan.profile)?.ports[role]?.neighbor)
+    .flatMap(({ ports }) => ports);
   const voter = findServerInTemplate(set, plan.profile);
   const hasDataServer = listAppContainers(set)
     .map(summarizeContainer)
