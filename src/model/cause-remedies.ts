@@ -108,7 +108,7 @@ export const CAUSE_REMEDIES = {
   'service-hides-unready':
     'Run `kubectl patch service SERVICE -p \'{"spec":{"publishNotReadyAddresses":true}}\'`, and add the field to your manifest.',
   'service-without-member':
-    'Compare the selector of the service `SERVICE` with the labels of the pods, and set `publishNotReadyAddresses: true` on it.',
+    'Compare the selector of the service `SERVICE` with the labels of the pods, and set `publishNotReadyAddresses: true` on it unless an operator manages it.',
   'client-service-without-endpoints':
     'Change `spec.selector` of the Service `SERVICE` to the labels of the pods. If no client uses the Service, delete it.',
   'client-service-foreign-endpoints':

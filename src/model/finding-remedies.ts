@@ -75,7 +75,7 @@ export const FINDING_REMEDIES = {
   'members-unresolved':
     "Compare the member names with the output of `kubectl get pod -o wide` and `kubectl get service`: a pod's DNS name is `POD.SERVICE`, where `SERVICE` is the StatefulSet's `serviceName` (NOTE). Correct the list, or create the pods and the Service that it names.",
   'bootstrap-unpublished':
-    'Set `publishNotReadyAddresses: true` on the headless service that gives the members their names, and make sure that it exists (`kubectl get service`).',
+    'If an operator manages the headless Service, leave it unchanged and repair what keeps the pod unready, because its start script may need unready pods to stay hidden. Otherwise set `publishNotReadyAddresses: true` on that Service, and make sure that it exists (`kubectl get service`).',
   'mtu-black-hole':
     'Lower the MTU of the pod network to the path MTU (a CNI setting), or allow ICMP. To confirm the fault, run `ping -M do -s BYTES` from this pod to the peer.',
   'handshake-fails':

@@ -15,7 +15,7 @@ const RESYNC_STEPS =
 const RESYNC = `${RESYNC_STEPS} ${VOLUME_REPAIR_HINT}`;
 
 const CHECK_NAMES =
-  'Check the Service name, the namespace and the cluster domain (usually cluster.local) in the server.N lines. The headless Service needs publishNotReadyAddresses: true.';
+  'Check the Service name, the namespace and the cluster domain (usually cluster.local) in the server.N lines. The headless Service needs publishNotReadyAddresses: true, unless an operator manages it.';
 
 /** The TLS handshake is inside the follower's retry loop (`Learner.connectToLeader`). */
 export const QUORUM_TLS_REMEDY =
