@@ -7,8 +7,11 @@ import {
   createService,
   createTempFolder,
   diagnoseAsJson,
+  loadCapturedCluster,
   type RecordedPod,
   runDiagnose,
+  withObjects,
+  withPod,
 } from '../inspection/fake-cluster.ts';
 import { admit, listPlainMembers, PLAIN, run } from './fake-admission.ts';
 import { buildCluster, type RolloutScenario, runRollout } from './fake-rollout.ts';
@@ -178,4 +181,20 @@ test('a saved folder keeps the result of the test', async (t) => {
   const cluster = buildCluster(isolate([allow(4888)], drop));
   await runDiagnose(cluster, ['statefulset/zookeeper', '--save', folder]);
   assert.match((await runDiagnose(cluster, ['--from', folder])).first, /NOT HEALTHY.*zk\/ports/);
+});
+
+test('an unenforced policy is not blamed for a member that a partition has cut off', async () => {
+  const captured = loadCapturedCluster('none-cut-follower', 'cut-8', 'cut-late');
+  const cutOff = (await diagnoseAsJson(captured)).members.find(({ report }) => !report?.inQuorum);
+  assert.ok(cutOff);
+  const cluster = Object.keys(captured.pods).reduce(
+    (all, name) =>
+      withPod(all, name, {
+        connect: ({ address }) =>
+          name === cutOff.name || cutOff.addresses.includes(address) ? TIMEOUT : null,
+      }),
+    withObjects(captured, { [NETWORK_POLICY_RESOURCE]: [allow(2181)] }),
+  );
+  const { causes } = await diagnoseAsJson(cluster);
+  assert.equal(causes.find(({ code }) => code === PEERS)?.severity, 'info');
 });

@@ -75,7 +75,10 @@ function describeClosedPorts(
       test === 'passed'
         ? 'The network plugin does not enforce the policy, or a policy of another kind allows the connection.'
         : `A NetworkPolicy closes every port of its pods that no policy allows. ${effect}`,
-    remedy: formatRemedy(code, { PORTS: ports, POLICY: policies }),
+    remedy:
+      test === 'passed'
+        ? `Allow ${ports} before you rely on NetworkPolicies or change the network plugin.`
+        : formatRemedy(code, { PORTS: ports, POLICY: policies }),
   });
 }
 

@@ -119,13 +119,23 @@ function isListening({ to, port }: Omit<PodConnection, 'from'>, { members }: Por
   return members.get(to.metadata.name)?.listeningPorts.includes(port) === true;
 }
 
+function isWithinQuorum({ from, to }: Path, { members }: PortCheck): boolean {
+  return [from, to].every(({ metadata }) => members.get(metadata.name)?.isInQuorum);
+}
+
 async function testPaths(paths: readonly Path[], check: PortCheck): Promise<ClosedPorts> {
   const results = await Promise.all(
     selectTests(paths, check).map(async (path) => ({ ...path, ...(await testPath(path, check)) })),
   );
   const describe = ({ from, to, port }: Path, outcome: string): string =>
     `a new connection from ${from.metadata.name} to port ${port} of ${to.metadata.name} ${outcome}`;
-  const failed = results.filter(({ state }) => state === 'silent' || state === 'refused');
+  // If the policies treat a working path in the same way, a member that is out has another fault.
+  const hasOtherFault = (path: Path): boolean =>
+    !isWithinQuorum(path, check) &&
+    results.some(({ state, isAllowed }) => state === 'open' && isAllowed === path.isAllowed);
+  const failed = results.filter(
+    (one) => (one.state === 'silent' || one.state === 'refused') && !hasOtherFault(one),
+  );
   if (failed.length > 0) {
     const hasFailed = ({ port }: Path): boolean => failed.some((one) => one.port === port);
     const hasPassed = ({ port }: Path): boolean =>
@@ -171,9 +181,7 @@ function selectTests(paths: readonly Path[], check: PortCheck): Path[] {
     const all = possible.filter((path) => path.port === port);
     const closed = prefer(all, ({ isAllowed }) => isAllowed === false);
     const listening = prefer(closed, (path) => isListening(path, check));
-    const working = prefer(listening, ({ from, to }) =>
-      [from, to].every(({ metadata }) => members.get(metadata.name)?.isInQuorum),
-    );
+    const working = prefer(listening, (path) => isWithinQuorum(path, check));
     return [...new Map(working.map((path) => [path.to, path])).values()].slice(
       0,
       MAX_TESTS_PER_PORT,
