@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { quoteShellArgument } from '../../model/shell.ts';
+import { sanitizeLine } from '../../util/terminal.ts';
 import { formatFieldManagerFlag } from './field-manager.ts';
 import type { PodObject, StatefulSetObject } from './objects.ts';
 
@@ -21,6 +22,14 @@ export function requiresManualPodReplacement(set: StatefulSetObject): boolean {
   return (
     usesOnDeleteStrategy(set) || (updateStrategy?.rollingUpdate?.partition ?? 0) >= (replicas || 1)
   );
+}
+
+/** Names the resource of the operator that manages an object, and that would undo a change to it. */
+export function findOperatorResource({
+  metadata,
+}: Pick<StatefulSetObject, 'metadata'>): string | undefined {
+  const owner = metadata.ownerReferences?.find(({ controller }) => controller);
+  return owner && sanitizeLine(`${owner.kind} ${owner.name}`);
 }
 
 /** A rolling update in which the controller creates every pod from the newest template. */

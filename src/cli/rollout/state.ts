@@ -22,7 +22,12 @@ import type {
   PodObject,
   StatefulSetObject,
 } from '../kubernetes/objects.ts';
-import { type EnsemblePods, isPodOutdated, readOrdinal } from '../kubernetes/stateful-set.ts';
+import {
+  type EnsemblePods,
+  findOperatorResource,
+  isPodOutdated,
+  readOrdinal,
+} from '../kubernetes/stateful-set.ts';
 import { type PodTraits, readPodTraits } from './admitted-traits.ts';
 import { hasMesh } from './evidence.ts';
 import { describeRolloutMembers, type RolloutMember } from './member-status.ts';
@@ -88,6 +93,7 @@ export interface RolloutState {
   /** True if the controller has not finished rolling out the current pod template. */
   readonly isUpdatePending: boolean;
   readonly isManagedByFlux: boolean;
+  readonly operatorResource?: string | undefined;
   readonly isOrdered: boolean;
   /** False until the StatefulSet's status reflects its latest spec. */
   readonly isObserved: boolean;
@@ -175,6 +181,7 @@ export function buildRolloutState(
       located.pods.some((pod) => isPodOutdated(pod, set)) ||
       (status?.currentRevision ?? status?.updateRevision) !== status?.updateRevision,
     isManagedByFlux: isManagedByFlux(set),
+    operatorResource: findOperatorResource(set),
     isOrdered: spec.podManagementPolicy !== 'Parallel',
     isObserved: (status?.observedGeneration ?? 0) >= (metadata.generation ?? 0),
     // The controller's `availableReplicas` shows whether `minReadySeconds` has passed. Timestamps

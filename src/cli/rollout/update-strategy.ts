@@ -8,7 +8,7 @@ import type { RolloutState } from './state.ts';
 const ON_DELETE_PATCH = '{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}';
 
 export function requireIdleController(
-  { isOnDelete, isUpdatePending, isManagedByFlux, namespace }: RolloutState,
+  { isOnDelete, isUpdatePending, isManagedByFlux, operatorResource, namespace }: RolloutState,
   { name, restart }: Pick<RolloutSettings, 'name' | 'restart'>,
 ): void {
   if (isOnDelete || (restart && !isUpdatePending)) return;
@@ -16,8 +16,11 @@ export function requireIdleController(
   const alternative = isUpdatePending
     ? 'let the pending update finish'
     : 'add --restart if you only want to restart the pods';
+  const change = operatorResource
+    ? `or set the strategy in ${operatorResource}, whose operator would undo a change to the StatefulSet`
+    : `use inject --on-delete, or run kubectl patch statefulset ${quoteShellArgument(name)} -n ${quoteShellArgument(namespace)}${fieldManager} --type=merge -p '${ON_DELETE_PATCH}'`;
   throw new UsageError(
-    `statefulset/${name} needs updateStrategy OnDelete, because the controller would otherwise replace pods in its own order; ${alternative}, use inject --on-delete, or run kubectl patch statefulset ${quoteShellArgument(name)} -n ${quoteShellArgument(namespace)}${fieldManager} --type=merge -p '${ON_DELETE_PATCH}'`,
+    `statefulset/${name} needs updateStrategy OnDelete, because the controller would otherwise replace pods in its own order; ${alternative}, ${change}`,
   );
 }
 

@@ -13,6 +13,7 @@ import {
 } from '../../kubernetes/objects.ts';
 import { listConfigMapNames } from '../../kubernetes/pods.ts';
 import {
+  findOperatorResource,
   formatStrategyPatchCommand,
   REVISION_LABEL,
   requiresManualPodReplacement,
@@ -192,10 +193,9 @@ function compareRevisions(
 }
 
 function findOwner(object: StatefulSetObject | ConfigMapObject): ObjectOwner | null {
-  const { ownerReferences, annotations, labels } = object.metadata;
-  const controller = ownerReferences?.find((one) => one.controller);
-  if (controller)
-    return { kind: 'operator', name: sanitizeLine(`${controller.kind} ${controller.name}`) };
+  const { annotations, labels } = object.metadata;
+  const resource = findOperatorResource(object);
+  if (resource) return { kind: 'operator', name: resource };
   if (isManagedByFlux(object)) return { kind: 'gitops', name: 'Flux' };
   if (annotations?.['argocd.argoproj.io/tracking-id'] || labels?.['argocd.argoproj.io/instance'])
     return { kind: 'gitops', name: 'Argo CD' };

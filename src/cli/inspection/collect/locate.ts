@@ -12,7 +12,11 @@ import {
   type StatefulSetObject,
 } from '../../kubernetes/objects.ts';
 import { getOwningStatefulSet, listConfigMapNames } from '../../kubernetes/pods.ts';
-import { isPodOutdated, listMembersWithoutPod } from '../../kubernetes/stateful-set.ts';
+import {
+  findOperatorResource,
+  isPodOutdated,
+  listMembersWithoutPod,
+} from '../../kubernetes/stateful-set.ts';
 import { selectUsedConfigMaps } from '../../kubernetes/used-config-maps.ts';
 import { type DiagnoseTarget, formatTarget } from '../request.ts';
 import type { EnsembleSize } from './collection.ts';
@@ -61,8 +65,12 @@ export async function fetchEnsembleKubernetesObjects(
   const { names, namespace } = found;
   if (names.length === 0 && found.set !== null) {
     const set = `statefulset/${found.set.metadata.name}`;
+    const resource = findOperatorResource(found.set);
+    const how = resource
+      ? `in ${resource}`
+      : `with kubectl scale ${quoteShellArgument(set)} --replicas=N`;
     throw new UsageError(
-      `no pods found for ${set}, because it is scaled to 0 replicas; restore the previous number with kubectl scale ${quoteShellArgument(set)} --replicas=N`,
+      `no pods found for ${set}, because it is scaled to 0 replicas; restore the previous number ${how}`,
     );
   }
   if (names.length === 0) {

@@ -16,6 +16,7 @@ import {
 } from '../../kubernetes/objects.ts';
 import { isQuorumProbeContainer } from '../../kubernetes/pods.ts';
 import {
+  findOperatorResource,
   hasParallelPodManagement,
   isPodOutdated,
   requiresManualPodReplacement,
@@ -188,6 +189,14 @@ function checkParallelPodManagement({
   )
     return null;
   const { name } = set.metadata;
+  const target = `statefulset/${quoteShellArgument(name)}`;
+  const resource = findOperatorResource(set);
+  const remedy = resource
+    ? `Set the update strategy OnDelete in ${resource}, because its operator would undo a change to the StatefulSet. Then replace the pods with quorum-probe rollout ${target}.`
+    : formatRemedy('parallel-gated-set', {
+        NAME: quoteShellArgument(name) + formatFieldManagerFlag(set),
+        TARGET: target,
+      });
   const deletesAll = minor !== null && minor >= FIRST_MINOR_THAT_DELETES_ALL;
   return createResourceFinding({
     code: 'parallel-gated-set',
@@ -201,7 +210,7 @@ function checkParallelPodManagement({
     cause: deletesAll
       ? 'During a rolling update of a Parallel StatefulSet, this Kubernetes version deletes all unavailable old pods at once.'
       : 'During a rolling update of a Parallel StatefulSet, the controller deletes a healthy member while another one is outside the quorum. From Kubernetes 1.37, the controller deletes all unavailable members at once.',
-    remedy: `${formatRemedy('parallel-gated-set', { NAME: quoteShellArgument(name) + formatFieldManagerFlag(set), TARGET: `statefulset/${quoteShellArgument(name)}` })} See deploy/OPERATIONS.md#parallel-sets.`,
+    remedy: `${remedy} See deploy/OPERATIONS.md#parallel-sets.`,
   });
 }
 
