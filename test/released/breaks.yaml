@@ -587,3 +587,15 @@
   do: If you route or silence by `reason`, add the new value.
   gone: []
   after: 0.7.0
+- what: "`diagnose` exits with 1 if a sidecar reports failing writes, a lost quorum or a critical finding."
+  wasWrong: Without a login, it called an ensemble healthy while QuorumWritesFailing fired.
+  why: The sidecar has the login and the history that `diagnose` lacks.
+  do: Expect the exit code 1 during such an outage. A sidecar's lesser warnings do not change the exit code.
+  gone: []
+  after: 0.7.0
+- what: "`diagnose` ranks causes by their evidence, and prints only the first cause's remedy during a failure."
+  wasWrong: A guess from timing alone could lead with commands that deleted working pods, and a later cause could advise a repair that discarded writes.
+  why: The steps for different causes can undo each other.
+  do: Read the other remedies with `-o json`. There, one `hung` cause lists all hung members, and the command of `scaled-below-voters` is in `commands`.
+  gone: []
+  after: 0.7.0

@@ -7,6 +7,7 @@ import {
   isRejectedSetting,
   isSeriousCommandError,
   isSetupScriptLine,
+  PROGRESS,
 } from './start-errors.ts';
 import type { NumberedLine } from './tail.ts';
 
@@ -15,9 +16,6 @@ const MAX_EXPLANATION_LINES = 5;
 const MAX_COMMAND_ERRORS = 8;
 /** The number of plain lines that may follow the error that ended a script, such as a viewer's footer or a prompt. */
 const MAX_TRAILING_LINES = 3;
-/** The words with which a script shows that it has continued after an error. */
-const PROGRESS =
-  /\b(?:start(?:ing|ed)|launching|running|using|enabled|listening|waiting|continuing|skipping|ignoring|done)\b/i;
 
 /** A logged message with the exceptions that follow it. Its texts are not yet masked. */
 export interface LoggedMessage extends NumberedLine {

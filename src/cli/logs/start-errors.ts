@@ -83,6 +83,10 @@ export function isAboutSameFile(commandError: string, failure: readonly string[]
   );
 }
 
+/** The words with which a script shows that it has continued after an error. */
+export const PROGRESS =
+  /\b(?:start(?:ing|ed)|launching|running|using|enabled|listening|waiting|continuing|skipping|ignoring|done)\b/i;
+
 /** The words with which a script gives up. */
 const GIVING_UP =
   /\b(?:exiting|aborting|giving up|quitting|failed|unable to|cannot|could not|not found|does not exist|timed out)\b/i;
@@ -90,7 +94,9 @@ const GIVING_UP =
 /** Returns the line with which a script has probably ended, if one of the last two lines gives up and has no level. */
 export function findScriptExit(tail: readonly string[]): string | undefined {
   const lines = tail.slice(-2);
-  if (findLevel(lines.at(-1) ?? '') !== undefined) return undefined;
+  const last = lines.at(-1) ?? '';
+  const hasContinued = PROGRESS.test(last) && !GIVING_UP.test(last);
+  if (findLevel(last) !== undefined || hasContinued) return undefined;
   return lines.find(
     (line) =>
       GIVING_UP.test(line) && findLevel(line) === undefined && !COMMONLY_IGNORED_ERROR.test(line),

@@ -306,3 +306,21 @@ for (const [name, lines, headline] of [
     assert.match(diagnosisSchema.parse(JSON.parse(out)).summary, headline);
   });
 }
+
+const COPY_ERROR = "cp: cannot create regular file '/conf/a.cfg': Read-only file system";
+
+for (const [situation, log, hasFailed] of [
+  [
+    'a prompt follows its error',
+    `${COPY_ERROR}\ncommand terminated with exit code 1\nme@host:~$`,
+    true,
+  ],
+  ['it gives up without a level', 'Reading the key\nCould not decrypt the key', true],
+  ['it starts the server after an error', `${COPY_ERROR}\nStarting the server`, false],
+  ['it continues after a failed attempt', 'Could not reach the seed\nStarting the server', false],
+  ['it prints only its progress', 'Preparing truststore\nCertificate was added', false],
+] as const) {
+  test(`a start script has ${hasFailed ? '' : 'not '}failed if ${situation}`, async (t) => {
+    assert.equal((await explain(t, log)).includes('start-failed'), hasFailed);
+  });
+}

@@ -77,8 +77,8 @@ const QUOTA: Incident = {
   },
 };
 
-function runRedisCli({ shell, servers }: Deployment, args: string): Promise<string> {
-  const address = servers.addresses.get('db-0') ?? assert.fail('db-0 has no address');
+function runRedisCli({ shell, servers }: Deployment, args: string, pod = 'db-0'): Promise<string> {
+  const address = servers.addresses.get(pod) ?? assert.fail(`${pod} has no address`);
   return shell.run(`REDISCLI_AUTH=${PASSWORD} redis-cli -e -h ${address} ${args}`);
 }
 
@@ -134,6 +134,13 @@ const SAVE_FAILED: Incident = {
     const volume = await run("kubectl get pvc data-db-0 -o jsonpath='{.spec.volumeName}'");
     const folder = await run(`kubectl get pv ${volume} -o jsonpath='{.spec..path}'`);
     const setMode = (mode: string) => run(`chmod ${mode} '${folder}'`);
+    // Such a master also rejects PING, so the Sentinels would otherwise end the outage before it pages.
+    for (const pod of deployment.pods)
+      await runRedisCli(
+        deployment,
+        '-p 26379 sentinel set mymaster down-after-milliseconds 600000',
+        pod,
+      );
     await setMode('a-w');
     await runRedisCli(deployment, "config set save '5 1'");
     return expectRefusal('save-failed', /correct its permissions/, () => setMode('a+w'));
@@ -153,11 +160,24 @@ const REPLICA_FROZEN: Incident = {
   },
 };
 
+/** The client keeps writing although the remedy says to stop it, which can only lose more writes. */
+const MASTER_LEFT_ALONE: Incident = {
+  ...SCALED_TO_ONE,
+  async inject(deployment) {
+    const act = () => runRedisCli(deployment, '--rdb backup.rdb');
+    return {
+      ...(await SCALED_TO_ONE.inject(deployment)),
+      cause: 'accepts-writes-alone',
+      prose: { says: /back up this server's data/, act },
+    };
+  },
+};
+
 const REDIS = { setup: 'redis-sentinel', prepare: moveMasterToFirstPod } as const;
 
 export const DRILLS: readonly Drill[] = [
   { setup: 'zookeeper', stage: 'installed', incidents: [SCALED_TO_ONE, MISSING_COMMAND] },
   { ...REDIS, stage: 'installed', incidents: [SAVE_FAILED, REPLICA_FROZEN] },
   { setup: 'zookeeper', stage: 'upgraded', incidents: [TWO_FROZEN, QUOTA] },
-  { ...REDIS, stage: 'upgraded', incidents: [MEMORY_FULL, SCALED_TO_ONE] },
+  { ...REDIS, stage: 'upgraded', incidents: [MEMORY_FULL, MASTER_LEFT_ALONE] },
 ];

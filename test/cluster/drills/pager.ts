@@ -1,5 +1,4 @@
 // Prometheus and Alertmanager run in the node's network namespace, from which they reach the pods.
-import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { buildRuleFile } from '../../../deploy/generate/prometheus/rules.ts';
 import { DEFAULT_SETTINGS } from '../../../deploy/generate/prometheus/settings.ts';
@@ -11,14 +10,15 @@ import type { Deployment } from '../acceptance/deployment.ts';
 import { NAME } from '../acceptance/servers.ts';
 
 const TIMEOUT_MS = 240_000;
-/** This time replaces the rules' `interval` and `keep_firing_for` and the route's `group_wait`, which would double the length of a drill. */
+/** This time replaces the rules' `interval` and `keep_firing_for`, which would double the length of a drill. */
 const SHORT_WAIT = '5s';
+/** The timers of the route run this many times faster. */
 const ROUTE_SPEED = 6;
 
 export interface Pager {
   /** Waits until the pager receives this alert, and returns its description. */
   waitForPage(alert: string): Promise<string>;
-  /** Waits until Alertmanager has no critical alert. */
+  /** Waits until the pager has received the end of every page. */
   waitUntilResolved(): Promise<unknown>;
   stop(): Promise<void>;
 }
@@ -67,13 +67,10 @@ export async function startPager({ namespace, servers, shell, pods }: Deployment
       eventually({
         what: 'every page has resolved',
         withinMs: TIMEOUT_MS,
-        pollMs: 1_000,
-        async check() {
-          const response = await fetch(
-            `http://${alertmanager.address}/api/v2/alerts?filter=severity=critical`,
-          );
-          assert.deepEqual(await response.json(), []);
-          return true;
+        check() {
+          const pages = alertmanager.notifications.filter(({ receiver }) => receiver === 'pages');
+          const latest = new Map(pages.map(({ groupKey, status }) => [groupKey, status]));
+          return [...latest.values()].includes('firing') ? null : true;
         },
       }),
     async stop() {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import type { Shell } from '../harness/shell.ts';
 
-/** What the screen of `diagnose` must say, and how to carry out a remedy that has no commands. */
+/** What the screen of `diagnose` must say, and how to carry out the steps that precede or replace its commands. */
 export interface ExpectedResponse {
   readonly firstLine: RegExp;
   readonly cause: string;
@@ -32,13 +32,10 @@ export async function respondToPage(
   assert.equal(first.split(' ', 1)[0], cause);
   assert.deepEqual(rest.flatMap(listPrintedCommands), [], 'only the first cause has commands');
   const commands = listPrintedCommands(first);
-  assert.equal(
-    commands.length === 0,
-    prose !== undefined,
-    'the remedy has either commands or prose',
-  );
+  assert.ok(commands.length > 0 || prose !== undefined, 'the remedy has no command');
+  if (prose !== undefined) {
+    assert.match(first.replace(/\s+/g, ' '), prose.says);
+    await prose.act();
+  }
   for (const repair of commands) await shell.run(repair);
-  if (prose === undefined) return;
-  assert.match(first.replace(/\s+/g, ' '), prose.says);
-  await prose.act();
 }

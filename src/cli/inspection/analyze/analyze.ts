@@ -135,7 +135,9 @@ export function analyzeEnsemble(evidence: ParsedEnsembleData): EnsembleAnalysis 
     .map((cause) => blameSidecarForPendingPod(cause, members, evidence))
     .map((cause) => adaptMeshAdvice(cause, meshResources, context));
   const causes =
-    health === 'healthy' ? ranked : deferRepairsUntilBackup(addChanges(ranked, context, evidence));
+    health === 'healthy'
+      ? ranked
+      : deferRepairsUntilBackup(addChanges(ranked, context, evidence), context);
   const kinds = members.flatMap(({ report }) => report?.mesh.kind ?? []);
   if (meshResources?.isAmbient) kinds.push('istio-ambient');
   const summaryParts = summarizeDiagnosis({

@@ -53,7 +53,7 @@ import { findUnseenOutages, isIndependentOutage } from './reported-outages.ts';
 import { findScaledDownVoters, findUnlistedPods } from './scaling-causes.ts';
 import type { DiagnosedProblem } from './schema.ts';
 import { findUnreachableSidecars } from './sidecar-causes.ts';
-import { findSeveralWriters, findUnassignedServers } from './status-causes.ts';
+import { findLoneWriter, findSeveralWriters, findUnassignedServers } from './status-causes.ts';
 import { findUnreadyPods } from './unready-causes.ts';
 import { putFailingMemberFirst, verifyCause } from './verify-causes.ts';
 import { advisesChangingData, findSharedVolumes } from './volume-causes.ts';
@@ -105,7 +105,11 @@ function listCandidates(context: CauseContext): Candidate[] {
   const notes = [...findings, ...resources, ...findPlacementRisks(context)].filter(
     (cause) => !isWarningOrCritical(cause),
   );
-  const splitBrain = [...findSplitBrain(context), ...findSeveralWriters(context)].slice(0, 1);
+  const splitBrain = [
+    ...findSplitBrain(context),
+    ...findSeveralWriters(context),
+    ...findLoneWriter(context),
+  ].slice(0, 1);
   const wrongLists = splitBrain.length > 0 ? [] : findMembersWithWrongList(context);
   const naming = findNamingMistakes(context);
   const objects = resources.filter(

@@ -1,4 +1,5 @@
 /** Carries the outages that page into the diagnosis, so that the page and `diagnose` name the same reason. */
+
 import { formatRemedy } from '../../../model/cause-remedies.ts';
 import { FINDING_CODES } from '../../../model/findings.ts';
 import {
@@ -7,6 +8,7 @@ import {
   type OutageReason,
 } from '../../../model/outage-reasons.ts';
 import { fillInRemedy } from '../../../model/remedy.ts';
+import { findRefusal } from '../../../model/server-status.ts';
 import { SYSTEM_OUTAGE_REMEDIES } from '../../../profiles/outage-remedies.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
 import type { ReportedFinding } from '../collect/sidecar-findings.ts';
@@ -14,7 +16,7 @@ import {
   type AnalysisContext,
   createDiagnosedProblem,
   type EvaluatedMember,
-  isMemberDown,
+  isInQuorum,
 } from './evaluate-member.ts';
 import type { DiagnosedProblem } from './schema.ts';
 
@@ -28,9 +30,19 @@ const SECONDARY_REASONS: readonly string[] = [
 ] satisfies OutageReason[];
 
 /** Returns the reason for which writes fail according to the member's sidecar, or else according to its server. */
-function getOutageReason({ sidecarState, report }: EvaluatedMember): string | undefined {
+function getOutageReason(member: EvaluatedMember): string | undefined {
+  const { sidecarState, report } = member;
+  const reported = hasRefusalEnded(member) ? undefined : sidecarState?.writesBlockedBy;
+  return sidecarState?.writesFailing ?? report?.quorum.writesBlockedBy ?? reported;
+}
+
+/** `diagnose` queries the server after the sidecar, so an answer without the refusal is the newer evidence. */
+function hasRefusalEnded({ server, sidecarFindings = [] }: EvaluatedMember): boolean {
   return (
-    sidecarState?.writesFailing ?? report?.quorum.writesBlockedBy ?? sidecarState?.writesBlockedBy
+    sidecarFindings.some(({ code }) => code === 'server-rejects-work') &&
+    server?.state === 'serving' &&
+    server.replication?.role !== 'unknown' &&
+    !findRefusal(server)
   );
 }
 
@@ -44,10 +56,10 @@ export function blocksWrites(code: string, member: EvaluatedMember): boolean {
   const reason = getOutageReason(member);
   if (writes !== 'by-refusal')
     return writes !== undefined && 'reason' in writes && writes.reason === reason;
+  if (reason !== undefined)
+    return (code === 'server-rejects-connections') === (reason === 'connections-refused');
   // The folders of releases before 0.8.0 have no reason, so the refusal of a primary stands for it.
-  return (
-    reason !== undefined || (member.sidecarState === undefined && member.probe?.primary === true)
-  );
+  return member.sidecarState === undefined && member.probe?.dataServer?.role === 'primary';
 }
 
 /** Returns true if the cause blocks writes, and the repair of another member would not end that. */
@@ -138,7 +150,7 @@ function hasServerStatus({ report, server, probe, sidecarState }: EvaluatedMembe
 
 /** Says so if neither `diagnose` nor a sidecar has the status of a server that may take the writes. */
 export function describeUncheckedWrites(members: readonly EvaluatedMember[]): string[] {
-  const running = members.filter((member) => !isMemberDown(member));
+  const running = members.filter((member) => isInQuorum(member) !== false);
   const unchecked = running.filter((member) => !hasServerStatus(member));
   const isPrimaryChecked = running.some(
     (member) => hasServerStatus(member) && (member.report?.quorum.primary ?? member.probe?.primary),

@@ -104,9 +104,12 @@ function adviseScaling(
     return {
       remedy: `${remedy} Set the replicas in Git and let ${owner.name} apply them, because it would undo a change to the StatefulSet.`,
     };
-  const target = quoteShellArgument(`statefulset/${removeOrdinal(pod)}`);
+  const target = `statefulset/${removeOrdinal(pod)}`;
   const flag = namespace ? ` -n ${quoteShellArgument(namespace)}` : '';
-  return { remedy, commands: [`kubectl scale ${target} --replicas=${replicas}${flag}`] };
+  return {
+    remedy,
+    commands: [`kubectl scale ${quoteShellArgument(target)} --replicas=${replicas}${flag}`],
+  };
 }
 
 function removeOrdinal(pod: string): string {

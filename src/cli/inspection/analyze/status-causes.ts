@@ -1,6 +1,7 @@
 /** Finds the causes that the servers' own status shows, and that their sockets cannot show. */
 
 import { formatRemedy } from '../../../model/cause-remedies.ts';
+import { formatFindingRemedy } from '../../../model/finding-remedies.ts';
 import {
   areRivalWriters,
   findRivalWriters,
@@ -10,10 +11,12 @@ import {
 import { joinWithAnd } from '../../../util/terminal.ts';
 import {
   type AnalysisContext,
+  type CauseContext,
   createDiagnosedProblem,
   type EvaluatedMember,
   isLeader,
 } from './evaluate-member.ts';
+import { mayDiscardWrites } from './ranking.ts';
 import type { DiagnosedProblem } from './schema.ts';
 
 /**
@@ -100,6 +103,25 @@ function findSeveralStandalones(
       cause: 'The configuration of these servers lists no other members.',
       remedy:
         'Stop all clients and back up the data of each server. Do not correct the member list before that, because an election keeps the writes of only one server. Then choose the server whose data you keep, and follow quorum-probe explain split-brain.',
+      evidence: names.map((name) => `${name}: the server reports that it runs standalone`),
+    }),
+  ];
+}
+
+/** Reports one of several members that runs standalone. Its log shows that only until the lines of its start are gone. */
+export function findLoneWriter({ members, podCauses }: CauseContext): DiagnosedProblem[] {
+  const names = members
+    .filter((member) => member.server?.role === 'standalone' && getWriterClaim(member).primary)
+    .map(({ name }) => name);
+  if (names.length === 0 || members.length === 1 || podCauses.some(mayDiscardWrites)) return [];
+  return [
+    createDiagnosedProblem({
+      code: 'accepts-writes-alone',
+      members: names,
+      headline: `the server in ${joinWithAnd(names)} accepts writes alone; back it up before it joins the others`,
+      summary: `The server in ${joinWithAnd(names)} runs standalone, although it should be one of ${members.length} members.`,
+      cause: "The server's configuration lists no other member.",
+      remedy: formatFindingRemedy('accepts-writes-alone'),
       evidence: names.map((name) => `${name}: the server reports that it runs standalone`),
     }),
   ];

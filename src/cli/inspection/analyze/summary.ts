@@ -55,7 +55,7 @@ export function summarizeDiagnosis(input: SummaryInput): SummaryParts {
   const headlines = selectHeadlines(causes);
   // Omit the usual "N of M voters in quorum" during a split brain, because each side has its own
   // quorum.
-  if (causes[0] !== undefined && hasTrait(causes[0].code, 'discards-writes')) {
+  if (causes[0]?.code === 'split-brain' || causes[0]?.code === 'multiple-writers') {
     const changes = causes.filter(isChange).map(({ headline }) => headline);
     return { state: [causes[0].headline], headlines: changes, caveats: [] };
   }

@@ -1,39 +1,10 @@
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
-import { join } from 'node:path';
-import { type TestContext, test } from 'node:test';
+import { test } from 'node:test';
 import { isChange } from '../../../../src/cli/inspection/analyze/change-ranking.ts';
 import type { ChangeHistory } from '../../../../src/cli/inspection/collect/change-history.ts';
 import type { CollectedPod } from '../../../../src/cli/inspection/collect/collection.ts';
-import { loadCollectedData } from '../../../../src/cli/inspection/collect/folder.ts';
-import { analyzeCollectedData } from '../../../../src/cli/inspection/inspect.ts';
 import { PROFILES } from '../../../../src/profiles/index.ts';
-import { createTempFolder } from '../fake-cluster.ts';
-
-const NO_OVERRIDES = {
-  profile: null,
-  auto: false,
-  ports: null,
-  members: null,
-  observers: [],
-  size: null,
-  mesh: 'auto',
-} as const;
-
-async function diagnoseSaved(
-  t: TestContext,
-  name: string,
-  editPod = (pod: CollectedPod) => pod,
-  editHistory = (history: ChangeHistory) => history,
-) {
-  const folder = createTempFolder(t);
-  const archive = join(import.meta.dirname, `../../../fixtures/saved/${name}.tar.gz`);
-  execFileSync('tar', ['-xzf', archive, '-C', folder]);
-  const saved = await loadCollectedData(folder);
-  assert.ok(saved.changes);
-  const edited = { ...saved, pods: saved.pods.map(editPod), changes: editHistory(saved.changes) };
-  return analyzeCollectedData(edited, NO_OVERRIDES).diagnosis;
-}
+import { diagnoseSaved } from './saved-diagnosis.ts';
 
 /** Replaces the logged error of zk-2, which is the failing pod. */
 function logError(code: string) {

@@ -1,56 +1,14 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { ADDRESSES } from '../../../commands/scan/captures.ts';
-import { createLeaderReport } from '../../../http/sample-report.ts';
 import {
   createTempFolder,
   diagnoseAsJson,
-  type FakeCluster,
   loadCapturedCluster,
-  pod,
   runDiagnose,
   runDiagnoseWith,
-  withObjects,
-  withPod,
 } from '../fake-cluster.ts';
-
-const CONTAINERS = [
-  { name: 'zookeeper', image: 'zookeeper:3.9' },
-  { name: 'quorum-probe', image: 'quorum-probe:1', ports: [{ containerPort: 4888 }] },
-];
-const HEALTHY = loadCapturedCluster('none-basic', 'healthy', 'healthy');
-const OUT = { verdict: 'broken', inQuorum: false, role: 'looking' };
-
-function createFinding(code: string, more: object = {}) {
-  const texts = { summary: 'It fails.', cause: 'A rule is wrong.', remedy: 'Correct the rule.' };
-  return { code, severity: 'warning', certainty: 'confirmed', evidence: [], ...texts, ...more };
-}
-
-/** Gives zookeeper-1 a sidecar. Like the real one, it omits the findings from the view for peers. */
-function addSidecar(findings: unknown, state: object = {}, cluster = HEALTHY): FakeCluster {
-  const name = 'zookeeper-1';
-  const report = {
-    ...createLeaderReport({ member: { name, addresses: [] } }),
-    verdict: 'degraded',
-    ...state,
-  };
-  const respond = (request: string) =>
-    `HTTP/1.1 200 OK\r\nConnection: close\r\n\r\n${JSON.stringify({ ...report, findings: request.includes('view=peer') ? undefined : findings })}`;
-  const pods = Object.keys(cluster.pods).map((one, index) =>
-    pod(one, ADDRESSES[index] ?? '', one === name ? { spec: { containers: CONTAINERS } } : {}),
-  );
-  const forward = { ...cluster.pods[name]?.forward, 4888: respond };
-  return {
-    ...withObjects(withPod(cluster, name, { forward }), { pods }),
-    raw: {
-      [`/api/v1/namespaces/zk/pods/${name}:4888/proxy/api/v1/report`]: JSON.stringify({
-        ...report,
-        findings,
-      }),
-    },
-  };
-}
+import { addSidecar, createFinding, OUT } from './fake-sidecar.ts';
 
 for (const certainty of ['confirmed', 'suspected']) {
   test(`a ${certainty} risk that only a sidecar knows is shown and saved`, async (t) => {

@@ -1,4 +1,5 @@
 // Build d385f92e saved most of these folders on a real Kubernetes node.
+
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
@@ -21,16 +22,7 @@ import {
   diagnoseAsJson,
   loadCapturedCluster,
 } from '../fake-cluster.ts';
-
-const NO_OVERRIDES = {
-  profile: null,
-  auto: false,
-  ports: null,
-  members: null,
-  observers: [],
-  size: null,
-  mesh: 'auto',
-} as const;
+import { NO_OVERRIDES } from './saved-diagnosis.ts';
 
 async function analyzeSaved(t: TestContext, name: string, edit = (pod: CollectedPod) => pod) {
   const folder = createTempFolder(t);

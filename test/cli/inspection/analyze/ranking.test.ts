@@ -1,0 +1,159 @@
+// Release 0.7.0 saved these incidents on Bitnami's charts, with sidecars installed.
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { isChange } from '../../../../src/cli/inspection/analyze/change-ranking.ts';
+import type { CollectedPod } from '../../../../src/cli/inspection/collect/collection.ts';
+import { formatDiagnosis } from '../../../../src/commands/diagnose/format.ts';
+import { formatFindingRemedy } from '../../../../src/model/finding-remedies.ts';
+import { diagnoseSaved } from './saved-diagnosis.ts';
+
+const FORMAT = { colour: false, width: 2_000 };
+const CHANGING_COMMAND =
+  /kubectl (?:scale|patch|delete|rollout|apply|label|edit)(?= \S*(?:\/|undo|pod|service|-f))/g;
+
+for (const [name, code, screen, commands] of [
+  ['quota-after-upgrade', 'pod-creation-failed', /^.*cannot be created\n/, []],
+  ['redis-memory-full-no-login', 'server-rejects-work', /^r-redis-node-2 .* primary$/m, []],
+  ['redis-only-our-policies-restarted', 'split-brain', /do +Stop all clients and back up/, []],
+  [
+    'redis-password-changed',
+    'revision-changed',
+    /restore the previous password/,
+    ['patch', 'rollout'],
+  ],
+  ['redis-scaled-to-one', 'scaled-below-voters', /No quorum.*--replicas=3 -n cache/s, ['scale']],
+  ['replica-count-forgotten', 'standalone-mode', /^.*accepts writes alone/, []],
+  ['scaled-beyond-the-list', 'scaled-beyond-voters', /--replicas=3 -n shop/, ['scale']],
+  ['scaled-to-one-after-install', 'scaled-below-voters', /--replicas=3 -n shop/, ['scale']],
+  ['two-frozen-after-upgrade', 'hung', /^.*zk-0 and zk-1 are hung\n/, []],
+] as const) {
+  test(`the incident ${name} has one plan, which is that of ${code}`, async (t) => {
+    const diagnosis = await diagnoseSaved(t, name);
+    const text = formatDiagnosis(diagnosis, FORMAT);
+    assert.deepEqual([diagnosis.health, diagnosis.causes[0]?.code], ['not-healthy', code]);
+    assert.match(text, screen);
+    assert.deepEqual(
+      [...(text.match(CHANGING_COMMAND) ?? [])],
+      commands.map((verb) => `kubectl ${verb}`),
+    );
+  });
+}
+
+for (const [source, edit] of Object.entries({
+  'the log': (pod) => pod,
+  'a sidecar': (pod) => ({ ...pod, log: null }),
+  'only the status': (pod) => ({ ...pod, log: null, report: null, sidecarFindings: [] }),
+} satisfies Record<string, (pod: CollectedPod) => CollectedPod>)) {
+  test(`no repair precedes the backup if ${source} shows a member that writes alone`, async (t) => {
+    const [first, ...others] = (await diagnoseSaved(t, 'replica-count-forgotten', edit)).causes;
+    assert.match(first?.remedy ?? '', /back up/i);
+    assert.ok(others.some(({ code }) => code === 'scaled-below-voters'));
+    for (const { remedy, commands } of others)
+      assert.deepEqual([remedy.startsWith('Resolve '), commands], [true, undefined]);
+  });
+}
+
+test('the plan for a master without its peers has the backup and then the repair', async (t) => {
+  const code = 'accepts-writes-alone';
+  const finding = {
+    code,
+    severity: 'critical',
+    certainty: 'confirmed',
+    summary: '',
+    cause: '',
+    remedy: formatFindingRemedy(code),
+    evidence: [],
+  } as const;
+  const { causes, summary } = await diagnoseSaved(t, 'redis-scaled-to-one', (pod) => ({
+    ...pod,
+    sidecarFindings: [finding],
+  }));
+  assert.match(summary, /^No quorum/);
+  assert.match(causes[0]?.remedy ?? '', /back up.*Scale the StatefulSet back to 3/);
+  assert.deepEqual(
+    causes.flatMap((cause) => (cause.commands ? cause.code : [])),
+    [code],
+  );
+});
+
+/** Removes the quota's events, so that only the timing is left. */
+function hideCause(lastHealthyFrom: string | null) {
+  return (pod: CollectedPod): CollectedPod => ({
+    ...pod,
+    details: pod.details && { ...pod.details, events: [] },
+    sidecarState: { lastHealthyFrom },
+  });
+}
+
+test('a guess from timing alone neither deletes a pod nor starts a rolling update', async (t) => {
+  const [first] = (await diagnoseSaved(t, 'quota-after-upgrade', hideCause(null))).causes;
+  assert.equal(first?.code, 'revision-changed');
+  assert.deepEqual(
+    first.commands?.map((command) => command.split(' ')[1]),
+    ['patch', 'rollout'],
+  );
+});
+
+test('a change with which the members have worked is no cause', async (t) => {
+  const { causes } = await diagnoseSaved(
+    t,
+    'quota-after-upgrade',
+    hideCause('2026-12-31T10:09:30Z'),
+  );
+  assert.deepEqual(causes.filter(isChange), []);
+});
+
+test('a recent revision and ConfigMap are only notes beside an observed fault', async (t) => {
+  const { causes, summary } = await diagnoseSaved(
+    t,
+    'two-frozen-after-upgrade',
+    hideCause(null),
+    (history) => ({
+      ...history,
+      configMaps: [
+        { name: 'config', ageMs: 1_200_000, owner: null, pods: ['zk-0', 'zk-1', 'zk-2'] },
+      ],
+    }),
+  );
+  assert.deepEqual(
+    causes.filter(isChange).map(({ severity, commands }) => [severity, commands]),
+    Array(2).fill(['info', undefined]),
+  );
+  assert.doesNotMatch(summary, /revision|ConfigMap/);
+});
+
+test("an operator's replicas are changed in its resource", async (t) => {
+  const { causes } = await diagnoseSaved(
+    t,
+    'scaled-to-one-after-install',
+    undefined,
+    (history) => ({
+      ...history,
+      set: history.set && {
+        ...history.set,
+        owner: { kind: 'operator', name: 'ZookeeperCluster/zk' },
+      },
+    }),
+  );
+  assert.match(causes[0]?.remedy ?? '', /in ZookeeperCluster\/zk/);
+  assert.equal(causes[0]?.commands, undefined);
+});
+
+test("a sidecar's larger list is outdated if the server misses no voter", async (t) => {
+  const { causes } = await diagnoseSaved(t, 'redis-scaled-to-one', (pod) => ({
+    ...pod,
+    report: pod.report && { ...pod.report, fault: undefined },
+    sidecarFindings: [],
+  }));
+  assert.equal(causes[0]?.code, 'policy-outdated');
+});
+
+test('an added pod is not scaled away if its configuration lists it', async (t) => {
+  const added = { hosts: ['zk-3'], voter: true, self: false };
+  const { causes } = await diagnoseSaved(t, 'scaled-beyond-the-list', (pod) => ({
+    ...pod,
+    configuredMembers: [...(pod.configuredMembers ?? []), added],
+  }));
+  assert.equal(causes[0]?.code, 'myid-not-in-server-list');
+});

@@ -1,0 +1,37 @@
+import { execFileSync } from 'node:child_process';
+import { join } from 'node:path';
+import type { TestContext } from 'node:test';
+import type { ChangeHistory } from '../../../../src/cli/inspection/collect/change-history.ts';
+import type { CollectedPod } from '../../../../src/cli/inspection/collect/collection.ts';
+import { loadCollectedData } from '../../../../src/cli/inspection/collect/folder.ts';
+import { analyzeCollectedData } from '../../../../src/cli/inspection/inspect.ts';
+import { createTempFolder } from '../fake-cluster.ts';
+
+export const NO_OVERRIDES = {
+  profile: null,
+  auto: false,
+  ports: null,
+  members: null,
+  observers: [],
+  size: null,
+  mesh: 'auto',
+} as const;
+
+/** Diagnoses a saved incident after changing some of its data. */
+export async function diagnoseSaved(
+  t: TestContext,
+  name: string,
+  editPod = (pod: CollectedPod) => pod,
+  editHistory = (history: ChangeHistory) => history,
+) {
+  const folder = createTempFolder(t);
+  const archive = join(import.meta.dirname, `../../../fixtures/saved/${name}.tar.gz`);
+  execFileSync('tar', ['-xzf', archive, '-C', folder]);
+  const saved = await loadCollectedData(folder);
+  const edited = {
+    ...saved,
+    pods: saved.pods.map(editPod),
+    changes: saved.changes && editHistory(saved.changes),
+  };
+  return analyzeCollectedData(edited, NO_OVERRIDES).diagnosis;
+}
