@@ -103,7 +103,7 @@ for (const page of PAGES) {
 }
 
 test('every endpoint that the sources serve is in the reference, and no other', () => {
-  const served = allMatches(sources, /\brouter\.get\(\s*'([^']+)'/g);
+  const served = allMatches(sources, /(?:\brouter|\bapp|\s)\.get\(\s*'(\/[^']*)'/g);
   assert.ok(served.includes('/readyz/:check'));
   assert.deepEqual(new Set(firstCells(reference, 'Endpoints')), new Set(served));
 });
@@ -147,8 +147,11 @@ test("the reference's configuration file is taken as it stands", async () => {
   assert.deepEqual(taken.settings.ask, ['srvr', 'envoy']);
 });
 
-test('CONTRIBUTING.md gives a reason for each dependency, and for no other', () => {
-  const reasons = firstCells(contributing, 'Dependencies');
+test('the manual gives a reason for each dependency, and for no other', () => {
+  const reasons = [
+    ...firstCells(readPage('README.md'), 'How it is built'),
+    ...firstCells(contributing, 'Dependencies'),
+  ];
   assert.deepEqual(
     new Set(reasons),
     new Set(Object.keys({ ...manifest.dependencies, ...manifest.optionalDependencies })),
