@@ -134,6 +134,7 @@ export function simulate(
         profile,
         podName: toAddress(self),
         ensemble: listByAddress(...addresses.slice(0, listSizes[self])),
+        hasMembersFile: profile === zookeeper,
       },
       {
         podAddresses: [toAddress(self)],
