@@ -111,6 +111,15 @@ test('a master writes alone after it has lost its peers for a while, but not at 
   assert.deepEqual([isReportedAfter(20), isReportedAfter(20)], [false, true]);
 });
 
+test('a restarted sidecar learns from the sentinel that its master once had peers', () => {
+  const master = serve({
+    replication: { role: 'primary', problem: 'has no synced replica', group: 'main' },
+    failover: { activity: null, ports: [], knownVoters: 3 },
+  });
+  const reports = startEnsemble(redisSentinel).run(40, [master, null, null]);
+  assert.equal(reports.flatMap(listCodes)[0], 'accepts-writes-alone');
+});
+
 const FIVE = [...ADDRESSES, '10.0.0.4', '10.0.0.5'];
 
 function serveVoters(voters: readonly string[]): PodState {

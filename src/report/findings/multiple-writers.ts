@@ -27,7 +27,7 @@ function isAbandonedPrimary({ observation, quorumStatus, history }: Evaluation):
   const status = getFreshServerStatus(observation)?.status;
   return (
     quorumStatus.inQuorumByLinks.kind === 'out' &&
-    history.everLinked &&
+    (history.everLinked || (status?.failover?.knownVoters ?? 1) > 1) &&
     readWriterClaim(status).primaryOf !== undefined &&
     status?.replication?.problem !== null
   );
