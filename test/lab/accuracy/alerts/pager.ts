@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { buildRuleFile } from '../../../../deploy/generate/prometheus/rules.ts';
 import { DEFAULT_SETTINGS } from '../../../../deploy/generate/prometheus/settings.ts';
 import { type Notification, startAlertmanager } from '../../../support/alertmanager.ts';
-import { startPrometheus } from '../../../support/prometheus.ts';
+import { type Prometheus, startPrometheus } from '../../../support/prometheus.ts';
 import { maintainTargetFile } from '../../../support/target-file.ts';
 import { assertWithin } from '../../../support/timing.ts';
 import { getWorkspace } from '../../harness/workspace.ts';
@@ -22,6 +22,7 @@ const SCRAPE_TIMEOUT_MS = 60_000;
 const ALERT_BY_OUTAGE: Readonly<Record<string, string>> = {
   'quorum-lost': 'QuorumLost no-majority',
   'split-brain-risk': 'QuorumSplitBrainRisk split-brain-risk',
+  'writes-alone': 'QuorumLost accepts-writes-alone',
   'split-brain': 'QuorumTwoLeaders two-primaries',
 };
 
@@ -33,7 +34,13 @@ export interface Pager {
   expect(outages: readonly string[]): Promise<string>;
 }
 
-export async function startPager({ samplers }: Lab): Promise<Pager> {
+export interface Monitoring {
+  readonly prometheus: Prometheus;
+  listNotifications(receiver: 'pages' | 'tickets'): Notification[];
+  stop(): Promise<void>;
+}
+
+export async function startMonitoring({ samplers }: Lab): Promise<Monitoring> {
   const targetsFile = join(getWorkspace().directory, 'targets.json');
   const listTargets = () =>
     samplers
@@ -57,7 +64,21 @@ export async function startPager({ samplers }: Lab): Promise<Pager> {
     SCRAPE_TIMEOUT_MS,
     ({ length }) => length === listTargets().length,
   );
-  const listPages = () => alertmanager.notifications.filter(({ receiver }) => receiver === 'pages');
+  return {
+    prometheus,
+    listNotifications: (receiver) =>
+      alertmanager.notifications.filter((one) => one.receiver === receiver),
+    async stop() {
+      stopDiscovery();
+      await prometheus.stop();
+      await alertmanager.stop();
+    },
+  };
+}
+
+export async function startPager(lab: Lab): Promise<Pager> {
+  const { prometheus, listNotifications, stop } = await startMonitoring(lab);
+  const listPages = () => listNotifications('pages');
   return {
     async expect(outages) {
       const startMs = Date.now();
@@ -76,9 +97,7 @@ export async function startPager({ samplers }: Lab): Promise<Pager> {
         assert.deepEqual(firing, []);
         return 'no page';
       } finally {
-        stopDiscovery();
-        await prometheus.stop();
-        await alertmanager.stop();
+        await stop();
       }
     },
   };

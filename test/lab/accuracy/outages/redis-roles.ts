@@ -194,8 +194,7 @@ export const REDIS_ROLE_STATES = {
     {
       name: 'the master is the only pod left',
       writes: 'commit',
-      pages: ['quorum-lost'],
-      finding: 'accepts-writes-alone',
+      pages: ['writes-alone'],
       never: ['former-voters'],
       inject: ({ members }) => removePods(members.slice(1)),
     },
@@ -214,8 +213,15 @@ export const REDIS_ROLE_STATES = {
       repair: raiseMaxClients,
     },
     {
-      name: 'one of three masters has failed, and loads its data',
+      name: 'one of three masters is down, which stops the whole cluster',
       writes: 'fail',
+      pages: ['shard-unavailable'],
+      isOnlyPage: true,
+      inject: (cluster) => crash([getMaster(cluster)]),
+    },
+    {
+      name: 'one of three masters loads its data',
+      writes: 'some-fail',
       pages: ['shard-unavailable'],
       isOnlyPage: true,
       async inject(cluster) {

@@ -13,7 +13,7 @@ import type { Report } from '../../../../src/model/report.ts';
 import { startPager } from '../alerts/pager.ts';
 import type { Lab, Scenario } from '../types.ts';
 
-type Page = OutageReason | 'quorum-lost' | 'split-brain' | 'split-brain-risk';
+type Page = OutageReason | 'quorum-lost' | 'writes-alone' | 'split-brain' | 'split-brain-risk';
 
 export interface State<Ensemble> {
   readonly name: string;
@@ -34,7 +34,7 @@ export interface State<Ensemble> {
 }
 
 const IS_QUICK = process.env['QUORUM_LAB_OUTAGES'] === 'quick';
-const IS_PAGING = process.env['QUORUM_LAB_OUTAGES'] === 'paging';
+export const IS_PAGING = process.env['QUORUM_LAB_OUTAGES'] === 'paging';
 const QUIET_SECONDS = IS_QUICK ? 20 : 80;
 const DETECTION_TIMEOUT_MS = IS_QUICK ? 90_000 : 150_000;
 /** A write can take 5 s to fail, so each member has attempted one within this time. */
@@ -132,12 +132,13 @@ function listPages(reports: readonly Report[], skipsTimers: boolean): Page[] {
   const isLost = reports.some(({ quorum, inQuorum, role }) =>
     skipsTimers ? inQuorum === false && role !== 'absent' && reasons.length === 0 : quorum.lost,
   );
+  const lostPage: Page = listFindings(reports).includes('accepts-writes-alone')
+    ? 'writes-alone'
+    : 'quorum-lost';
   const hasWriters = reports.filter(({ quorum }) => quorum.primary).length > 1;
   return [
     ...new Set(reasons),
-    ...(isLost && reports.every(({ inQuorum }) => inQuorum !== true)
-      ? ['quorum-lost' as const]
-      : []),
+    ...(isLost && reports.every(({ inQuorum }) => inQuorum !== true) ? [lostPage] : []),
     ...(listFindings(reports).includes('split-brain-risk') ? ['split-brain-risk' as const] : []),
     ...(hasWriters ? ['split-brain' as const] : []),
   ];

@@ -4,8 +4,10 @@ import { fetchElasticsearch } from '../../systems/elasticsearch/elasticsearch.ts
 import type { AccuracySystem } from '../types.ts';
 import { ETCD_STATES } from './etcd.ts';
 import { FETCHED_STATES } from './fetched.ts';
+import { NOTIFICATION_SCENARIOS } from './notifications.ts';
 import { REDIS_STATES } from './redis.ts';
 import { REDIS_ROLE_STATES } from './redis-roles.ts';
+import { IS_PAGING } from './states.ts';
 import { ZOOKEEPER_STATES } from './zookeeper.ts';
 import { ZOOKEEPER_MEMBERSHIP_STATES } from './zookeeper-membership.ts';
 
@@ -18,6 +20,7 @@ export const OUTAGES: AccuracySystem = {
     ...ETCD_STATES,
     ...ZOOKEEPER_STATES,
     ...ZOOKEEPER_MEMBERSHIP_STATES,
+    ...(IS_PAGING && NOTIFICATION_SCENARIOS),
   },
 };
 

@@ -44,8 +44,7 @@ export const ZOOKEEPER_MEMBERSHIP_STATES = {
   'zookeeper-scaled-to-one': defineStates<Roles>(startZooKeeper, {
     name: 'the only pod left restarts as a standalone server',
     writes: 'commit',
-    pages: ['quorum-lost'],
-    finding: 'accepts-writes-alone',
+    pages: ['writes-alone'],
     async inject({ members, follower }) {
       await removePods(members);
       const file = join(follower.directory, 'zoo.cfg');
