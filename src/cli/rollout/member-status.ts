@@ -88,10 +88,14 @@ export function describeRolloutMembers(
           facts.requirements.rejoinsWithoutVote && !member.isVoter && !nonVoters.includes(name),
         standalone: collection.pods.length > 1 ? detectStandalone(diagnosed, inspection) : null,
         usesUnknownPorts: votesWithClosedPort || onUnknownPorts.includes(name),
-        // Only the leader's listeners show its port, but every restarted member would dial the new one.
+        // Only the leader's listeners show its port, but its followers use that port too.
         hasOtherPeerPorts: parsed.portDifferences.some(
           ({ pod, configured }) =>
-            (pod === name || configured.listens === 'leader') && isPeerPort(configured),
+            (pod === name ||
+              (configured.listens === 'leader' &&
+                member.vote !== 'none' &&
+                member.serving !== false)) &&
+            isPeerPort(configured),
         ),
       },
     ];
