@@ -162,7 +162,10 @@ for (const [name, port, action, flags] of [
       try {
         const { first, out, code } = await diagnose(namespace, [], target);
         console.log(out);
-        assert.match(first, /^NOT HEALTHY.*NetworkPolicy \S+quorum-probe.*a new connection failed/);
+        assert.match(
+          first,
+          /^NOT HEALTHY.*NetworkPolic\w+ \S+quorum-probe.*a new connection failed/,
+        );
         assert.equal(code, 1);
         for (const args of [['--restart', '--yes', ...flags], [`--may-stop=${name}-1`]]) {
           const result = await runRollout(namespace, [target, ...args]);

@@ -50,7 +50,9 @@ function describeClosedPorts(
 ): DiagnosedProblem {
   const { test, details, isCertain } = closed;
   const { scope, effect } = SUBJECTS[code];
-  const policies = `NetworkPolicy ${formatNameList(closed.policies)}`;
+  const [kind, verb] =
+    closed.policies.length === 1 ? ['NetworkPolicy', 'does'] : ['NetworkPolicies', 'do'];
+  const policies = `${kind} ${formatNameList(closed.policies)}`;
   const ports = `${closed.ports.length === 1 ? 'port' : 'ports'} ${closed.ports.join(', ')}`;
   const outcome = {
     failed: 'and a new connection failed',
@@ -59,9 +61,9 @@ function describeClosedPorts(
   }[test];
   if (!isCertain && test === 'untested')
     return describeUnchecked(
-      `${policies} depends on an ipBlock or on namespace labels, ${outcome}`,
+      `the effect of ${policies} depends on an ipBlock or on namespace labels, ${outcome}`,
     );
-  const headline = `${policies} ${isCertain ? 'does' : 'may'} not allow ${ports} ${scope}, ${outcome}`;
+  const headline = `${policies} ${isCertain ? verb : 'may'} not allow ${ports} ${scope}, ${outcome}`;
   const isConfirmed: boolean = test === 'failed' && isTestConclusive;
   return createDiagnosedProblem({
     code,
