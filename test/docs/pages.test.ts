@@ -149,7 +149,7 @@ test("the reference's configuration file is taken as it stands", async () => {
 
 test('the manual gives a reason for each dependency, and for no other', () => {
   const reasons = [
-    ...firstCells(readPage('README.md'), 'How it is built'),
+    ...firstCells(readme, 'How it is built'),
     ...firstCells(contributing, 'Dependencies'),
   ];
   assert.deepEqual(

@@ -639,8 +639,12 @@ rules:
   cluster_namespace_ensemble:older_sidecars_writes_blocked:max: {}
   cluster_namespace_ensemble:writable:max: {}
   QuorumTwoLeaders: {severity: critical, reason: two-primaries}
-  QuorumLost: {severity: critical, reason: no-pods}
-  QuorumWritesFailing: {severity: critical, reason: repeated-failures}
+  QuorumLost: {severity: critical, reason: no-majority}
+  QuorumLost all-members-out: {severity: critical, reason: all-members-out}
+  QuorumLost no-pods: {severity: critical, reason: no-pods}
+  QuorumWritesFailing: {severity: critical}
+  QuorumWritesFailing writes-blocked: {severity: critical, reason: writes-blocked}
+  QuorumWritesFailing repeated-failures: {severity: critical, reason: repeated-failures}
   cluster_namespace_ensemble:quorum_probe_in_quorum:sum: {}
   cluster_namespace_ensemble_role:quorum_probe_member_role:sum: {}
   cluster_namespace_ensemble:quorum_probe_voters:max: {}

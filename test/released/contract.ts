@@ -266,7 +266,11 @@ function readRules(release: Release): Contract {
   const { groups } = parse(readFileSync(join(release.deploy, 'prometheus/rules.yaml'), 'utf8'));
   const rules: Record<string, Contract> = {};
   for (const group of groups) {
-    for (const { alert, record, labels = {} } of group.rules) rules[alert ?? record] = labels;
+    for (const { alert, record, labels = {} } of group.rules) {
+      // The further rules of one alert differ in their reason.
+      const name = alert ?? record;
+      rules[name in rules ? `${name} ${labels.reason}` : name] = labels;
+    }
   }
   return rules;
 }
