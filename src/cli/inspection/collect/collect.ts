@@ -64,7 +64,7 @@ const TIMER_MARGIN_MS = 50;
  */
 export async function collectEnsembleData(
   located: EnsembleKubernetesObjects,
-  { target, overrides, debugImage, explain }: DataCollectionOptions,
+  { target, overrides, debugImage, explain, findsChanges = false }: DataCollectionOptions,
   kubelets: KubeletRequests,
   dependencies: DataCollectionDependencies,
 ): Promise<CollectedEnsembleData> {
@@ -124,6 +124,7 @@ export async function collectEnsembleData(
                 serverClient: overrides.serverClient,
                 login: overrides,
                 sockets: first,
+                readsHistory: findsChanges,
               }),
             )
           : EMPTY_POD_STATUS_RESPONSES,

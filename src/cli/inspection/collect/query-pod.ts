@@ -43,6 +43,8 @@ export const EMPTY_POD_STATUS_RESPONSES: PodResponses = {
 
 interface PodQuery extends DataCollectionDependencies {
   readonly login?: GivenLogin;
+  /** Whether to request the history of a sidecar whose member is not healthy. */
+  readonly readsHistory?: boolean;
   readonly serverClient: HttpClientConfig | undefined;
   readonly pod: PodObject;
   readonly sockets: CollectedPod['reads'][number];
@@ -111,7 +113,7 @@ async function queryProbe(query: PodQuery): Promise<SidecarReport | null> {
   const port = findQuorumProbeSidecarPort(pod, profile);
   if (port === null) return null;
   const result = await withPortForward(query, port, (localPort) =>
-    fetchSidecarReport(pod.metadata.name, localPort),
+    fetchSidecarReport(pod.metadata.name, localPort, query.readsHistory),
   );
   const report =
     'error' in result ? await fetchSidecarReportViaApiServer(kubectl, pod, port) : result.response;

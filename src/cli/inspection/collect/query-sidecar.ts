@@ -59,6 +59,7 @@ export async function sendWithTlsFallback<Response extends { kind: string } | un
 export async function fetchSidecarReport(
   pod: string,
   localPort: number,
+  readsHistory = false,
 ): Promise<SidecarReport | string> {
   const target = { name: pod, address: '127.0.0.1', port: localPort };
   const query = async (client?: HttpClientConfig): Promise<SidecarResponse> => {
@@ -72,7 +73,7 @@ export async function fetchSidecarReport(
     const full = parseSidecarResponse(await sendHttpGetWithLimits(request));
     // If the full report exceeds the size limits, the shorter view still gives the member's state.
     if (full.kind === 'invalid') return await queryPeer(target, REPORT_LIMITS, client);
-    if (full.kind !== 'answered' || full.report.verdict === 'healthy') return full;
+    if (!readsHistory || full.kind !== 'answered' || full.report.verdict === 'healthy') return full;
     const events = await sendHttpGetWithLimits({ ...request, path: EVENTS_PATH });
     if (events.kind !== 'body') return full;
     const lastHealthyFrom = readLastHealthyStart(tryParseJson(events.text));
