@@ -60,7 +60,7 @@ import {
   STATEFULSET_READINESS_SETTINGS,
 } from './sidecar.ts';
 import { assertSidecarCanStart, listFileMounts } from './sidecar-settings.ts';
-import { readUndoRecord } from './undo-record.ts';
+import { isFieldRecorded, readUndoRecord } from './undo-record.ts';
 
 /** The settings of a quorum-probe sidecar that an earlier run of `inject` added. */
 interface InjectedSidecarSettings {
@@ -226,7 +226,10 @@ export function planInjection(
     service: serviceName || null,
     replicas: Math.max(replicas ?? 1, 1),
     firstOrdinal: ordinals?.start ?? 0,
-    isParallel: hasParallelPodManagement(set),
+    // An early release of inject set Parallel itself, and this run reverts that change.
+    isParallel:
+      hasParallelPodManagement(set) &&
+      !isFieldRecorded(readUndoRecord(set) ?? {}, ['spec', 'podManagementPolicy']),
     overrides: { ...derived, ...manual },
   };
   const access = readServerAccess(set, profile, manifests, options.loginKeys);
