@@ -126,6 +126,8 @@ test('the npm package holds every file that its pages link to', () => {
     for (const { path } of readLinks(below)) {
       const target = normalize(join(page, '..', path === below ? '.' : path));
       const linked = path === below ? page : target;
+      // The package has only the bundle, and npm's website resolves links to the sources in the repository.
+      if (linked.startsWith('src/')) continue;
       assert.ok(holds(linked), `${page} links to ${linked}`);
     }
   }

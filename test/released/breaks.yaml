@@ -599,3 +599,10 @@
   do: Read the other remedies with `-o json`. There, one `hung` cause lists all hung members, and the command of `scaled-below-voters` is in `commands`.
   gone: []
   after: 0.7.0
+- what: The ZooKeeper examples set `ZK_SERVER_HEAP` to 768, raise `maxClientCnxns` and purge old snapshots.
+  wasWrong: The heap nearly equalled the memory limit, a mesh allowed only 60 clients, and the volume filled up.
+  why: People run the examples in production.
+  do: Expect a rolling update. If your overlay changes the memory limit, set `ZK_SERVER_HEAP` to three quarters of it.
+  isRequired: true
+  gone: []
+  after: 0.7.0

@@ -80,6 +80,9 @@ const RELEASED_CONTAINERS = z
   .record(z.string(), z.array(z.string()))
   .parse(JSON.parse(readFileSync(join(import.meta.dirname, 'frozen-overlays.json'), 'utf8')));
 
+/** The example's server has this variable after the released ones, where no patch is affected. */
+const APPENDED_HEAP = /, ZK_SERVER_HEAP=\d+$/;
+
 // Users' patches address containers by index and variables by name, so neither may change.
 for (const [title, containers] of Object.entries(RELEASED_CONTAINERS)) {
   const { tool, describe } =
@@ -87,6 +90,10 @@ for (const [title, containers] of Object.entries(RELEASED_CONTAINERS)) {
   test(
     `${title} has the same containers and variables as with 0.6.0`,
     { skip: skipWithout(tool) },
-    () => assert.deepEqual(describe(), containers),
+    () =>
+      assert.deepEqual(
+        describe().map((container) => container.replace(APPENDED_HEAP, '')),
+        containers,
+      ),
   );
 }
