@@ -80,7 +80,8 @@ spec:
             0 * max by (cluster, namespace, ensemble, statefulset) (
               (max_over_time(quorum_probe_in_quorum[75s]) or quorum_probe_in_quorum) == 1 unless quorum_probe_quorum_lost == 1
               unless on (cluster, namespace, ensemble, statefulset, pod, instance) cluster_namespace_ensemble_instance:departed:count
-              or cluster_namespace_ensemble:in_maintenance:count or quorum_probe_finding{code="accepts-writes-alone"} == 1
+              or cluster_namespace_ensemble:in_maintenance:count
+              or quorum_probe_finding{code="accepts-writes-alone"} == 1
             )
             or max by (cluster, namespace, ensemble, statefulset) (quorum_probe_quorum_lost == 1)
         # 1 for each reason for which a member reports failing writes.
@@ -161,7 +162,8 @@ spec:
             unless on (cluster, namespace, ensemble, statefulset) (
               (max_over_time(quorum_probe_in_quorum[75s]) or quorum_probe_in_quorum) == 1 unless quorum_probe_quorum_lost == 1
               unless on (cluster, namespace, ensemble, statefulset, pod, instance) cluster_namespace_ensemble_instance:departed:count
-              or cluster_namespace_ensemble:in_maintenance:count or quorum_probe_finding{code="accepts-writes-alone"} == 1
+              or cluster_namespace_ensemble:in_maintenance:count
+              or quorum_probe_finding{code="accepts-writes-alone"} == 1
             )
             or on (cluster, namespace, ensemble, statefulset) last_over_time(cluster_namespace_ensemble:quorum_probe_quorum_lost:max[10m]) == 1
           keep_firing_for: 3m
@@ -178,7 +180,7 @@ spec:
         - alert: QuorumLost
           expr: |-
             cluster_namespace_ensemble:has_quorum:max == 0
-            unless on (cluster, namespace, ensemble, statefulset) (quorum_probe_quorum_lost == 1 or quorum_probe_finding{code="accepts-writes-alone"} == 1 or quorum_probe_writes_blocked == 1 and quorum_probe_quorum_lost)
+            unless on (cluster, namespace, ensemble, statefulset) (quorum_probe_quorum_lost == 1 or quorum_probe_writes_blocked == 1 and quorum_probe_quorum_lost)
             unless last_over_time(cluster_namespace_ensemble:quorum_probe_quorum_lost:max[10m]) == 1
             unless (cluster_namespace_ensemble:lost_replicas:sum and cluster_namespace_ensemble:lost_replicas:sum offset 1m)
             unless cluster_namespace_ensemble:in_maintenance:count
@@ -247,13 +249,17 @@ spec:
             summary: Writes to {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} keep failing.
             description: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} has lost its quorum or rejected writes at least three times in five minutes. Run "quorum-probe {{ if $labels.namespace }}diagnose statefulset/{{ or $labels.ensemble $labels.statefulset "quorum-probe" | reReplaceAll "/.*" "" }} -n {{ $labels.namespace }}{{ else }}scan --ensemble{{ end }}" first, and "quorum-probe explain repeated-failures" for the remedy.'
             details: Members that report blocked writes:{{ range $index, $_ := printf "quorum_probe_writes_blocked{cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}. Recent findings:{{ range $index, $_ := printf "max_over_time(quorum_probe_finding{severity!=\"info\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q}[5m]) == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ .Labels.code }} on {{ or .Labels.pod .Labels.instance }}{{ else }} none{{ end }}.
-        # For a minute, a member has accepted writes without the others, and no member has been in a quorum. If the
-        # others have one, QuorumTwoLeaders sends the page.
+        # A sidecar reports a lost quorum that no member contradicts, and a member accepts writes without the others.
+        # The ranges continue the alert for ten minutes if the scrapes fail.
         - alert: QuorumLost
           expr: |-
-            max by (cluster, namespace, ensemble, statefulset) (quorum_probe_finding{code="accepts-writes-alone"} == 1)
-            unless on (cluster, namespace, ensemble, statefulset) (quorum_probe_in_quorum == 1 unless quorum_probe_quorum_lost == 1 or cluster_namespace_ensemble:in_maintenance:count)
-          for: 1m
+            max by (cluster, namespace, ensemble, statefulset) (last_over_time(quorum_probe_finding{code="accepts-writes-alone"}[10m])) == 1
+            and on (cluster, namespace, ensemble, statefulset) last_over_time(quorum_probe_quorum_lost[10m]) == 1
+            unless on (cluster, namespace, ensemble, statefulset) (
+              (max_over_time(quorum_probe_in_quorum[75s]) or quorum_probe_in_quorum) == 1 unless quorum_probe_quorum_lost == 1
+              unless on (cluster, namespace, ensemble, statefulset, pod, instance) cluster_namespace_ensemble_instance:departed:count
+              or cluster_namespace_ensemble:in_maintenance:count
+            )
           keep_firing_for: 3m
           labels:
             severity: critical

@@ -2541,14 +2541,22 @@ tests:
       - eval_time: 10m
         alertname: QuorumMemberFlapping
         exp_alerts:
-          - exp_labels: {namespace: data, ensemble: zk, pod: zk-0, severity: warning}
+          - exp_labels:
+              namespace: data
+              ensemble: zk
+              pod: zk-0
+              severity: warning
             exp_annotations:
               summary: data/zk-0 keeps failing and returning.
               description: data/zk-0 has failed at least three times in 30 minutes, and has not worked for most of the last five. Its server may be in a crash loop. Run "quorum-probe explain QuorumMemberFlapping" for the remedy.
       - eval_time: 17m
         alertname: QuorumMemberFlapping
         exp_alerts:
-          - exp_labels: {namespace: data, ensemble: zk, pod: zk-0, severity: warning}
+          - exp_labels:
+              namespace: data
+              ensemble: zk
+              pod: zk-0
+              severity: warning
             exp_annotations:
               summary: data/zk-0 keeps failing and returning.
               description: data/zk-0 has failed at least three times in 30 minutes, and has not worked for most of the last five. Its server may be in a crash loop. Run "quorum-probe explain QuorumMemberFlapping" for the remedy.
@@ -2566,7 +2574,11 @@ tests:
       - eval_time: 11m
         alertname: QuorumMemberFlapping
         exp_alerts:
-          - exp_labels: {namespace: data, ensemble: zk, pod: zk-0, severity: warning}
+          - exp_labels:
+              namespace: data
+              ensemble: zk
+              pod: zk-0
+              severity: warning
             exp_annotations:
               summary: data/zk-0 keeps failing and returning.
               description: data/zk-0 has failed at least three times in 30 minutes, and has not worked for most of the last five. Its server may be in a crash loop. Run "quorum-probe explain QuorumMemberFlapping" for the remedy.
@@ -2654,7 +2666,11 @@ tests:
       - eval_time: 2m
         alertname: QuorumTwoLeaders
         exp_alerts:
-          - exp_labels: {namespace: data, ensemble: zk, reason: two-primaries, severity: critical}
+          - exp_labels:
+              namespace: data
+              ensemble: zk
+              reason: two-primaries
+              severity: critical
             exp_annotations:
               summary: data/zk has a split brain.
               description: 2 members of data/zk accept writes independently. Do not restart or reconnect any member before you have backed up each side, because the writes of one side would be discarded. Run "quorum-probe diagnose statefulset/zk -n data" first, and "quorum-probe explain QuorumTwoLeaders" for the remedy.

@@ -39,7 +39,7 @@ const ENSEMBLES: Readonly<Record<string, readonly Shown[]>> = {
     { ...seeks, findings: ['client-port-closed', 'peer-missing'] },
   ],
   full: [{ ...leads, writesBlocked: true, findings: ['server-rejects-work'] }, follows, follows],
-  'two-leaders': [leads, leads, follows],
+  'two-leaders': [{ ...leads, primaryOf: 'cache' }, leads, follows],
   troubled: [
     {
       ...leads,
@@ -116,7 +116,8 @@ function pods(): Pods {
         logLinesDropped: count,
       };
       const key = `${ensemble}/${index}/${count}`;
-      const state = count % 2 === 0 && count > 0 ? follows : shown;
+      const role = count % 2 === 0 && count > 0 ? follows : shown;
+      const state = count % 3 === 0 ? role : { ...role, ready: false };
       const text = rendered.get(key) ?? write({ member, ...state }, growing);
       rendered.set(key, text);
       return text;

@@ -25,6 +25,7 @@ export interface PodState {
   readonly ready?: boolean;
   readonly bootstrap?: boolean;
   readonly writesBlocked?: boolean;
+  readonly primaryOf?: string;
   readonly margin?: number;
   readonly stalled?: number;
   readonly findings?: readonly FindingCode[];
@@ -94,6 +95,7 @@ function buildReport(state: PodState, { nowSeconds }: IncreasingMetricValues): R
     verdict: state.verdict ?? (inQuorum === true ? 'healthy' : 'broken'),
     quorum: {
       size: 3,
+      ...(state.primaryOf !== undefined && { primaryOf: state.primaryOf }),
       majority: 2,
       ...(state.writesBlocked && { writesBlocked: true, writesFailing: 'memory-full' }),
       ...(inQuorum === false && { lost: true }),

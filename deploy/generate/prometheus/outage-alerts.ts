@@ -69,7 +69,7 @@ function buildLostAlerts(context: AlertContext): readonly OutagePage[] {
         'A sidecar has seen no quorum for a minute, or repeatedly, and no member contradicts it. A member does so if it was in a quorum within 75 seconds and does not keep losing it. A member that accepts writes alone has its own rule. The last line continues the alert for ten minutes if the sidecars then give no evidence. That line alone would be one evaluation late on vmalert.',
       expr: [
         `${maxBy(settings, [], QUORUM_LOST)} == 1`,
-        `unless ${on} ${selectContradiction(settings, records)}`,
+        `unless ${on} ${selectContradiction(settings, records, WRITES_ALONE)}`,
         `or ${on} ${isReported}`,
       ].join('\n'),
       summary,
@@ -84,7 +84,7 @@ function buildLostAlerts(context: AlertContext): readonly OutagePage[] {
         'No member has confirmed a quorum for a minute, but no sidecar reports the loss: the servers are stopped, or the sidecars have restarted or are older than 0.7.0. The other lines leave the outage to the rules above and below, and excuse an installation or a removal.',
       expr: [
         `${hasQuorum.record} == 0`,
-        `unless ${on} (${QUORUM_LOST} == 1 or ${WRITES_ALONE} or ${NAMES_REASON})`,
+        `unless ${on} (${QUORUM_LOST} == 1 or ${NAMES_REASON})`,
         `unless ${isReported}`,
         `unless (${lostReplicas.record} and ${lostReplicas.record} offset ${UNBROKEN})`,
         `unless ${inMaintenance.record}`,
@@ -169,12 +169,12 @@ function buildWritesAloneAlert(context: AlertContext): OutagePage {
     reason: 'accepts-writes-alone',
     explainedBy: 'accepts-writes-alone',
     comment:
-      'For a minute, a member has accepted writes without the others, and no member has been in a quorum. If the others have one, QuorumTwoLeaders sends the page.',
+      'A sidecar reports a lost quorum that no member contradicts, and a member accepts writes without the others. The ranges continue the alert for ten minutes if the scrapes fail.',
     expr: [
-      maxBy(settings, [], WRITES_ALONE),
-      `unless on ${formatLabels(settings)} (quorum_probe_in_quorum == 1 unless ${QUORUM_LOST} == 1 or ${records.inMaintenance.record})`,
+      `${maxBy(settings, [], `last_over_time(${WRITES_ALONE}[${EVIDENCE_WINDOW}])`)} == 1`,
+      `and on ${formatLabels(settings)} last_over_time(${QUORUM_LOST}[${EVIDENCE_WINDOW}]) == 1`,
+      `unless on ${formatLabels(settings)} ${selectContradiction(settings, records)}`,
     ].join('\n'),
-    for: UNBROKEN,
     summary: `${ensemble} has no quorum, but a member accepts writes alone.`,
     description: `A member of ${ensemble} accepts writes without the others. Restoring the other members can discard those writes, so back up its data first. ${SPLIT_BRAIN_CAUTION}`,
     details: `Accepting writes:${listPodsWith(context, 'quorum_probe_finding', matchFindings('QuorumLost'))}.`,

@@ -27,7 +27,7 @@ type Inputs = MemberRecords & ReplicaRecords;
 /** Every sidecar since 0.7.0 exports this gauge, so its absence identifies an older one. */
 export const QUORUM_LOST = 'quorum_probe_quorum_lost';
 /** This state has its own page, because the usual repair of a lost quorum would discard writes. */
-export const WRITES_ALONE = `quorum_probe_finding{${matchFindings('QuorumLost')}} == 1`;
+export const WRITES_ALONE = `quorum_probe_finding{${matchFindings('QuorumLost')}}`;
 const WRITES_BLOCKED = 'quorum_probe_writes_blocked';
 const LEADERS = 'quorum_probe_member_role{role="leader"} == 1';
 const OUT_OF_QUORUM = 'quorum_probe_in_quorum == 0';
@@ -46,7 +46,7 @@ export function buildOutageRecords(settings: RuleSettings, inputs: Inputs): Outa
       comment:
         'Whether the first rule of QuorumLost applies, which explains this expression. The record is absent without evidence, so its last value lets that alert outlast the sidecars.',
       record: `${level}:quorum_probe_quorum_lost:max`,
-      expr: `0 * max by ${ensemble} ${selectContradiction(settings, { ...inputs, inMaintenance })}\nor ${maxBy(settings, [], `${QUORUM_LOST} == 1`)}`,
+      expr: `0 * max by ${ensemble} ${selectContradiction(settings, { ...inputs, inMaintenance }, WRITES_ALONE)}\nor ${maxBy(settings, [], `${QUORUM_LOST} == 1`)}`,
     },
     writesFailing: {
       comment: '1 for each reason for which a member reports failing writes.',
@@ -70,17 +70,19 @@ export function buildOutageRecords(settings: RuleSettings, inputs: Inputs): Outa
   };
 }
 
-/** Selects the evidence against a member's report of an ordinary lost quorum. The result is in parentheses. */
+/** Selects the evidence against a member's report of a lost quorum. The result is in parentheses. */
 export function selectContradiction(
   settings: RuleSettings,
   { departed, inMaintenance }: Pick<MemberRecords & OutageRecords, 'departed' | 'inMaintenance'>,
+  alsoSelected?: string,
 ): string {
   return [
     '(',
     // The range bridges an election or a failed scrape, and is empty if scrapes are further apart.
     `  (max_over_time(quorum_probe_in_quorum[75s]) or quorum_probe_in_quorum) == 1 unless ${QUORUM_LOST} == 1`,
     `  ${excludeDeparted(settings, departed)}`,
-    `  or ${inMaintenance.record} or ${WRITES_ALONE}`,
+    `  or ${inMaintenance.record}`,
+    ...(alsoSelected === undefined ? [] : [`  or ${alsoSelected} == 1`]),
     ')',
   ].join('\n');
 }

@@ -87,11 +87,12 @@ const PITFALLS: readonly (readonly [StackName, ...string[]])[] = [
   [
     'No staleness markers',
     'two pods are gone',
+    'the last pod runs standalone',
     'a primary fails over',
     'zookeeper-rolling-restart',
   ],
   ['The store drops NaN', 'sidecars never could judge', 'unsure survivors restart'],
-  ['Every fourth scrape fails', 'two pods are gone'],
+  ['Every fourth scrape fails', 'two pods are gone', 'the last pod runs standalone'],
 ];
 
 for (const [stack, ...names] of PITFALLS) {
