@@ -22,9 +22,9 @@ describe('three nodes of NiFi with a management server', { skip }, () => {
   // An isolated coordinator can be replaced before a status request waits for it. Here it keeps its role.
   it('stay ready and hold stops while the status request waits for the coordinator', async () => {
     await waitUntilHealthy(ensemble);
-    const { coordinator, other } = await findNodeRoles(ensemble);
+    const { coordinator, other, third } = await findNodeRoles(ensemble);
     const member = getMember(ensemble, other);
-    await waitForStopDecision(member, /^allowed/);
+    await waitForStopDecision(getMember(ensemble, third), /^allowed/);
     const block = await ensemble.fabric.blockPort(
       member.pod,
       getMember(ensemble, coordinator).pod,
@@ -37,7 +37,8 @@ describe('three nodes of NiFi with a management server', { skip }, () => {
         45_000,
         (states) => states[other]?.report?.quorum.evidence === 'none',
       );
-      assert.match(await readStopDecision(member), /^held/);
+      // The node itself may stop, but no other stop may rely on it.
+      await waitForStopDecision(getMember(ensemble, third), /^held/);
       await stayed();
     } finally {
       await block.heal();

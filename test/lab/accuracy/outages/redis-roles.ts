@@ -221,7 +221,7 @@ export const REDIS_ROLE_STATES = {
     },
     {
       name: 'one of three masters loads its data',
-      writes: 'some-fail',
+      writes: 'fail',
       pages: ['shard-unavailable'],
       isOnlyPage: true,
       async inject(cluster) {
@@ -229,6 +229,11 @@ export const REDIS_ROLE_STATES = {
         await prepareSlowLoad(master, SHARDS.at(master.pod.index)?.key);
         await crash([master]);
         await master.server.start();
+        // A loading node accepts no connection on the cluster bus, so its peers regard it as failed.
+        for (const peer of cluster.members.slice(1))
+          await waitUntil('the cluster is down', async () =>
+            (await send(peer, 'CLUSTER INFO')).includes('cluster_state:fail'),
+          );
       },
     },
   ),
