@@ -1,6 +1,6 @@
 /** Groups the findings of a report for display. */
 import { type FindingCode, hasRole } from './findings.ts';
-import type { Severity } from './vocabulary.ts';
+import type { Severity } from './severity.ts';
 
 /** The heading of the problems that are probably symptoms of the root cause shown above them. */
 export const SYMPTOMS_HEADING = 'Also seen, most likely for the same reason';

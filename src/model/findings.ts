@@ -2,7 +2,7 @@
 import type { AlertName } from './alert-names.ts';
 import { CAUSE_CODES } from './causes.ts';
 import type { ProblemDefinition, ProblemRole, ProblemTrait } from './problem.ts';
-import type { Severity } from './vocabulary.ts';
+import type { Severity } from './severity.ts';
 import { WRITES_CONTINUE, type WriteEffect } from './write-effects.ts';
 
 type FindingAlerts =

@@ -1,5 +1,5 @@
 /** The fields that define a finding of the sidecar or a cause of `diagnose`. */
-import type { Severity } from './vocabulary.ts';
+import type { Severity } from './severity.ts';
 
 /** How much a problem says about the origin of a failure. */
 export type ProblemRole =

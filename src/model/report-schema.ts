@@ -6,6 +6,7 @@ import { FINDING_CODES } from './findings.ts';
 import { LINK_STATES, MESH_INBOUND_MODES, MESH_KINDS } from './link.ts';
 import { OUTAGE_REASONS } from './outage-reasons.ts';
 import { PRIMARY_STATES, REPLICATION_ROLES, SERVER_ROLES, SERVER_STATES } from './server-status.ts';
+import { SEVERITIES } from './severity.ts';
 import { CHECK_RESULTS } from './stop-checks.ts';
 import {
   CHECK_STATUSES,
@@ -21,7 +22,6 @@ import {
   SCHEMA_VERSION,
   SERVER_FAULTS,
   SERVER_MODES,
-  SEVERITIES,
   SHUTDOWN_REQUEST_STATES,
   VOTE_EVIDENCE,
 } from './vocabulary.ts';

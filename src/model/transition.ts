@@ -1,4 +1,5 @@
-import { formatRole, type Severity } from './vocabulary.ts';
+import type { Severity } from './severity.ts';
+import { formatRole } from './vocabulary.ts';
 
 /**
  * A change in the member's state, such as its role or readiness. Changes appear in the log, the

@@ -23,8 +23,6 @@ export function formatRole(role: string): string {
 }
 
 export const CHECK_STATUSES = ['pass', 'warn', 'fail', 'unknown'] as const;
-export const SEVERITIES = ['info', 'warning', 'critical'] as const;
-export type Severity = (typeof SEVERITIES)[number];
 /**
  * The states of a shutdown that the server's preStop hook has requested. `held`: the sidecar is
  * delaying the shutdown. `going`: the sidecar has responded, and the server is about to stop.

@@ -27,9 +27,9 @@ import { missesVoters } from './analyze/scaling-causes.ts';
 import type { CollectedEnsembleData, CollectedPod, PodProcSnapshot } from './collect/collection.ts';
 import { resolveProfile } from './collect/detect-profile.ts';
 import { convertLegacyPodStatus, isKnownSidecar } from './collect/pod-details.ts';
+import { describePortChange } from './collect/port-checks.ts';
 import {
   addPorts,
-  describePortChange,
   findPortDifferences,
   findSwappedPorts,
   replacePorts,

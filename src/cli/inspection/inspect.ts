@@ -33,6 +33,7 @@ import {
 import type { GivenLogin } from './collect/login-advice.ts';
 import { fetchMeshResources } from './collect/mesh-resources.ts';
 import type { DataCollectionDependencies } from './collect/read-pod.ts';
+import { addResourceChecks } from './collect/resource-checks.ts';
 import { parseCollectedData } from './decode.ts';
 import { addLogsAndEvents } from './logs-and-events.ts';
 import { type DetectionOverrides, formatTarget } from './request.ts';
@@ -77,10 +78,15 @@ async function collectAndAnalyze(
   const owned = await fetchEnsembleKubernetesObjects(dependencies.kubectl, target);
   // A rollout must not evict a pod that the StatefulSet does not own, so only a diagnosis includes it.
   const located = request.explain ? await addReleasedPods(dependencies.kubectl, owned) : owned;
-  const [collected, policies] = await Promise.all([
+  const [{ collection, resources }, policies] = await Promise.all([
     collectEnsembleData(located, request, kubelets, dependencies),
     fetchNetworkPolicies(dependencies.kubectl),
   ]);
+  const collected = await addResourceChecks(
+    collection,
+    resources,
+    request.explain ? 'all' : 'rejoin',
+  );
   const analyze = (data: CollectedEnsembleData): EnsembleInspectionResult => ({
     located,
     login: overrides,

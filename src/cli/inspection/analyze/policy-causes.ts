@@ -6,7 +6,7 @@ import {
   formatPolicyName,
   formatPolicyRemoval,
 } from '../../../model/policy-command.ts';
-import type { Severity } from '../../../model/vocabulary.ts';
+import type { Severity } from '../../../model/severity.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
 import type { CollectedEnsembleData } from '../collect/collection.ts';
 import {

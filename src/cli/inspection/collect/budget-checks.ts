@@ -7,8 +7,9 @@ import {
   formatBudgetLimit,
 } from '../../kubernetes/disruption-budget.ts';
 import type { DisruptionBudgetObject } from '../../kubernetes/objects.ts';
-import { type ClusterResources, createResourceFinding } from './cluster-resources.ts';
+import type { ClusterResources } from './cluster-resources.ts';
 import type { KubernetesResourceProblem } from './collection.ts';
+import { createResourceFinding } from './resource-finding.ts';
 
 export function checkDisruptionBudget({
   set,

@@ -1,4 +1,3 @@
-import { getProblemDefinition } from '../../../model/findings.ts';
 import type { Profile } from '../../../model/profile.ts';
 import type {
   DisruptionBudgetObject,
@@ -6,7 +5,6 @@ import type {
   PeerAuthenticationObject,
   ServiceObject,
 } from '../../kubernetes/objects.ts';
-import type { KubernetesResourceProblem } from './collection.ts';
 import type { EnsembleKubernetesObjects } from './locate.ts';
 
 /** The ensemble and its related objects. A field is null if the objects could not be read. */
@@ -23,14 +21,5 @@ export interface ClusterResources extends EnsembleKubernetesObjects {
   readonly minor: number | null;
 }
 
-/**
- * Creates the description of a problem in a Kubernetes object. The severity defaults to that of its
- * code, and `summary` defaults to `headline` written as a sentence.
- */
-export function createResourceFinding(
-  one: Omit<KubernetesResourceProblem, 'severity' | 'summary'> & Partial<KubernetesResourceProblem>,
-): KubernetesResourceProblem {
-  const [first = '', ...rest] = one.headline;
-  const { severity } = getProblemDefinition(one.code);
-  return { severity, summary: `${first.toUpperCase()}${rest.join('')}.`, ...one };
-}
+/** A rollout needs only the objects that show whether a restarted member could rejoin. */
+export type ResourceScope = 'all' | 'rejoin';

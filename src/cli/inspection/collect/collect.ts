@@ -7,6 +7,7 @@ import {
 } from '../../kubernetes/stateful-set.ts';
 import { type DetectionOverrides, type DiagnoseTarget, formatTarget } from '../request.ts';
 import type { PassedConnectionTests } from './closed-ports.ts';
+import type { ClusterResources } from './cluster-resources.ts';
 import {
   type CollectedEnsembleData,
   type CollectedPod,
@@ -20,6 +21,8 @@ import {
   resolveProfile,
 } from './detect-profile.ts';
 import { findLoggedDivergence } from './divergence-log.ts';
+import { listPublishedAddresses, listPublishedNames } from './endpoints.ts';
+import { fetchClusterResources } from './fetch-resources.ts';
 import { collectOrReportGap } from './gaps.ts';
 import type { KubeletRequests } from './kubelet-requests.ts';
 import type { EnsembleKubernetesObjects } from './locate.ts';
@@ -37,7 +40,6 @@ import {
   type DataCollectionDependencies,
   isPodRunning,
 } from './read-pod.ts';
-import { findKubernetesMisconfigurations } from './resource-checks.ts';
 
 export interface DataCollectionOptions {
   readonly target: DiagnoseTarget;
@@ -60,14 +62,14 @@ const TIMER_MARGIN_MS = 50;
 /**
  * Collects the data for a diagnosis: two socket snapshots of each pod and the status of each
  * server. Rejects with a UsageError if it is unknown which system the pods run. All other failures
- * are recorded in the result.
+ * are recorded in the result. `addResourceChecks` then judges the returned Kubernetes objects.
  */
 export async function collectEnsembleData(
   located: EnsembleKubernetesObjects,
   { target, overrides, debugImage, explain, findsChanges = false }: DataCollectionOptions,
   kubelets: KubeletRequests,
   dependencies: DataCollectionDependencies,
-): Promise<CollectedEnsembleData> {
+): Promise<{ readonly collection: CollectedEnsembleData; readonly resources: ClusterResources }> {
   const { kubectl, onProgress, wallClock, clock, delay } = dependencies;
   const at = wallClock().toISOString();
   const names = selectMembers(located, overrides.members);
@@ -172,18 +174,14 @@ export async function collectEnsembleData(
     if (list !== undefined) return list.voters.length + list.externalVoters;
     return located.size.kind === 'known' ? located.size.members - overrides.observers.length : null;
   };
-  const [pods, resources, nodes] = await Promise.all([
+  const [pods, { resources, unreadKinds, gaps: resourceGaps }, nodes] = await Promise.all([
     collecting,
-    findKubernetesMisconfigurations(
-      kubectl,
-      located,
-      profile,
-      countVoters,
-      explain ? 'all' : 'rejoin',
-    ),
+    fetchClusterResources(kubectl, located, profile, countVoters, explain ? 'all' : 'rejoin'),
     fetchingNodes,
   ]);
-  return {
+  const dnsNames = listPublishedNames(resources);
+  const publishedAddresses = listPublishedAddresses(resources);
+  const collection: CollectedEnsembleData = {
     at,
     target: formatTarget(target),
     namespace: located.namespace,
@@ -195,8 +193,8 @@ export async function collectEnsembleData(
     pods: pods.map(({ collected }) => {
       const { facts } = collected;
       const zone = nodes.find(({ name }) => name === facts.node)?.zone;
-      const dnsName = resources.dnsNames.get(facts.name);
-      const published = facts.addresses.filter((one) => resources.publishedAddresses.includes(one));
+      const dnsName = dnsNames.get(facts.name);
+      const published = facts.addresses.filter((one) => publishedAddresses.includes(one));
       const isPartlyPublished = published.length > 0 && published.length < facts.addresses.length;
       return {
         ...collected,
@@ -213,12 +211,13 @@ export async function collectEnsembleData(
       mayRecreatePodsFromOldTemplate(located.set) && {
         strategyPatch: formatStrategyPatchCommand(located.set, ROLLING_UPDATE),
       }),
-    surroundings: resources.surroundings,
-    ...(resources.unreadKinds.length > 0 && { unreadKinds: resources.unreadKinds }),
-    clientServices: resources.clientServices,
-    gaps: [...located.gaps, ...pods.flatMap((pod) => pod.gaps), ...resources.gaps, ...gaps],
+    surroundings: [],
+    ...(unreadKinds.length > 0 && { unreadKinds }),
+    clientServices: [],
+    gaps: [...located.gaps, ...pods.flatMap((pod) => pod.gaps), ...resourceGaps, ...gaps],
     damage: [],
   };
+  return { collection, resources };
 }
 
 const FAILED_SNAPSHOT: PodProcSnapshot = {

@@ -4,10 +4,11 @@ import { listPeerPorts } from '../../../model/profile.ts';
 import { quoteShellArgument } from '../../../model/shell.ts';
 import { sanitizeLine } from '../../../util/terminal.ts';
 import { listLongRunningContainers, summarizeContainer } from '../../kubernetes/pods.ts';
-import { type ClusterResources, createResourceFinding } from './cluster-resources.ts';
+import type { ClusterResources } from './cluster-resources.ts';
 import type { KubernetesResourceProblem } from './collection.ts';
+import { listSlicesOfService } from './endpoints.ts';
 import { summarizePodStatus } from './pod-details.ts';
-import { listSlicesOfService } from './service-checks.ts';
+import { createResourceFinding } from './resource-finding.ts';
 
 /**
  * Matches `host:port` in a server's configuration. Host names that contain a variable, such as

@@ -11,8 +11,9 @@ import type {
 } from '../../kubernetes/objects.ts';
 import { buildPodLabels } from '../../kubernetes/stateful-set.ts';
 import { ISTIO_ROOT_NAMESPACE } from '../../kubernetes/traffic-resources.ts';
-import { type ClusterResources, createResourceFinding } from './cluster-resources.ts';
+import type { ClusterResources } from './cluster-resources.ts';
 import type { KubernetesResourceProblem } from './collection.ts';
+import { createResourceFinding } from './resource-finding.ts';
 
 const INJECT_KEY = 'sidecar.istio.io/inject';
 

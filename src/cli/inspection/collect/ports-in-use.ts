@@ -4,19 +4,11 @@
  */
 
 import { portOverrideOptionType } from '../../../config/values.ts';
-import { formatRemedy } from '../../../model/cause-remedies.ts';
-import { isPeerPort, type PortSpec, type Profile } from '../../../model/profile.ts';
+import type { PortSpec, Profile } from '../../../model/profile.ts';
 import { isLoopback, isWildcard, type SocketTable } from '../../../model/socket.ts';
 import { overridePorts, PROFILES } from '../../../profiles/index.ts';
-import { joinWithAnd } from '../../../util/terminal.ts';
 import type { DetectionOverrides } from '../request.ts';
-import { createResourceFinding } from './cluster-resources.ts';
-import type {
-  CollectedPod,
-  DetectedProfile,
-  KubernetesResourceProblem,
-  PodProcSnapshot,
-} from './collection.ts';
+import type { CollectedPod, DetectedProfile, PodProcSnapshot } from './collection.ts';
 import { parseSocketTable } from './read-pod.ts';
 
 /** A pod that listens on other ports than the configuration names for one purpose. */
@@ -116,35 +108,6 @@ export function addPorts(profile: Profile, differences: readonly PortDifference[
     return { ...spec, ports: [...new Set([...own.flatMap(({ inUse }) => inUse), ...spec.ports])] };
   });
   return { ...profile, ports };
-}
-
-/** Reports ports that will change when the pods restart. Returns null if there are none. */
-export function describePortChange(
-  differences: readonly PortDifference[],
-): KubernetesResourceProblem | null {
-  if (differences.length === 0) return null;
-  const pods = joinWithAnd([...new Set(differences.map(({ pod }) => pod))]);
-  const evidence = differences.map(
-    ({ pod, configured, inUse }) =>
-      `${pod}: the ${configured.title} is ${inUse.join(' or ')}, but the configuration says ${configured.ports.join(' or ')}`,
-  );
-  if (!differences.some(({ configured }) => isPeerPort(configured))) {
-    return createResourceFinding({
-      code: 'client-port-changed',
-      headline: `the client port of ${pods} will change at the next restart`,
-      evidence,
-      cause: 'The configuration changed after these servers had started.',
-      remedy: formatRemedy('client-port-changed'),
-    });
-  }
-  return createResourceFinding({
-    code: 'peer-ports-changed',
-    headline: `the peer ports of ${pods} will change at the next restart`,
-    summary: `The configuration names other peer ports than those of ${pods}, so a restarted member cannot join the running ones.`,
-    evidence,
-    cause: 'The configuration changed after these servers had started.',
-    remedy: formatRemedy('peer-ports-changed'),
-  });
 }
 
 /**

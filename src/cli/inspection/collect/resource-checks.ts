@@ -1,19 +1,9 @@
 import { formatRemedy } from '../../../model/cause-remedies.ts';
-import type { Profile } from '../../../model/profile.ts';
 import { quoteShellArgument } from '../../../model/shell.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
-import { listTerminatingClaims } from '../../kubernetes/claims.ts';
 import { resolvePodCount } from '../../kubernetes/disruption-budget.ts';
 import { formatFieldManagerFlag } from '../../kubernetes/field-manager.ts';
-import { DEFAULT_KUBECTL_LIMITS, getObjects, type Kubectl } from '../../kubernetes/kubectl.ts';
-import { hasIstioProxy } from '../../kubernetes/mesh-redirection.ts';
-import {
-  type ContainerObject,
-  parseDisruptionBudgets,
-  parseEndpointSlices,
-  parsePeerAuthentications,
-  parseServices,
-} from '../../kubernetes/objects.ts';
+import type { ContainerObject } from '../../kubernetes/objects.ts';
 import { isQuorumProbeContainer } from '../../kubernetes/pods.ts';
 import {
   findOperatorResource,
@@ -23,21 +13,19 @@ import {
   usesOnDeleteStrategy,
 } from '../../kubernetes/stateful-set.ts';
 import { checkDisruptionBudget } from './budget-checks.ts';
-import { type ClusterResources, createResourceFinding } from './cluster-resources.ts';
-import type { ClientService, KubernetesResourceProblem } from './collection.ts';
+import type { ClusterResources, ResourceScope } from './cluster-resources.ts';
+import type { CollectedEnsembleData, KubernetesResourceProblem } from './collection.ts';
 import { checkConfiguredNames } from './configured-names.ts';
 import { collectOrReportGap } from './gaps.ts';
-import type { EnsembleKubernetesObjects } from './locate.ts';
 import { checkStrictMtls } from './mtls-checks.ts';
 import { summarizePodStatus } from './pod-details.ts';
+import { createResourceFinding } from './resource-finding.ts';
 import {
   checkClientService,
   checkPublishedMembers,
   checkPublishNotReadyAddresses,
   checkServiceExists,
   listClientServices,
-  listPublishedAddresses,
-  listPublishedNames,
 } from './service-checks.ts';
 
 /** The checks for misconfigured Kubernetes objects, in the order in which problems are reported. */
@@ -63,100 +51,27 @@ const REJOIN_CHECKS: typeof CHECKS = [
   checkConfiguredNames,
 ];
 
-interface ResourceCheckResults {
-  /** The problems that were found. */
-  readonly surroundings: readonly KubernetesResourceProblem[];
-  readonly clientServices: readonly ClientService[];
-  /** The DNS names of the published pods, by pod name. */
-  readonly dnsNames: ReadonlyMap<string, string>;
-  readonly publishedAddresses: readonly string[];
-  /** The kinds of objects that `REJOIN_CHECKS` need, but that could not be read. */
-  readonly unreadKinds: readonly string[];
-  /** An error message for each kind of object that could not be read. */
-  readonly gaps: readonly string[];
-}
-
-/**
- * Checks the StatefulSet, Services, ConfigMaps and PodDisruptionBudgets for settings that endanger
- * the quorum. `countVoters` resolves to the number of voters, if it is known.
- */
-export async function findKubernetesMisconfigurations(
-  kubectl: Kubectl,
-  located: EnsembleKubernetesObjects,
-  profile: Profile,
-  countVoters: () => Promise<number | null>,
-  scope: 'all' | 'rejoin',
-): Promise<ResourceCheckResults> {
-  const checksAll = scope === 'all';
-  const unreadKinds: string[] = [];
-  const gaps: string[] = [];
+/** Checks the StatefulSet, Services, ConfigMaps and PodDisruptionBudgets for settings that endanger the quorum. */
+export async function addResourceChecks(
+  collection: CollectedEnsembleData,
+  resources: ClusterResources,
+  scope: ResourceScope,
+): Promise<CollectedEnsembleData> {
+  const gaps = [...collection.gaps];
   const reportGap = (message: string) => gaps.push(message);
-  const get = <T>(kind: string, read: (objects: readonly unknown[]) => T[]) =>
-    collectOrReportGap(reportGap, kind, null, async () => {
-      const { objects, failure } = await getObjects(kubectl, [kind], read);
-      if (failure === null) return objects;
-      if (failure.why === 'no-such-kind') return null;
-      reportGap(`${kind} cannot be read: ${failure.reason}`);
-      unreadKinds.push(kind);
-      return null;
-    });
-  // A Role for one namespace cannot read the mesh-wide policy.
-  const getPeerAuthentications = async () => {
-    const kind = 'peerauthentications';
-    const all = await getObjects(kubectl, [kind, '--all-namespaces'], parsePeerAuthentications);
-    return all.failure === null ? all.objects : await get(kind, parsePeerAuthentications);
-  };
-  const [terminatingClaims, services, slices, budgets, policies, minor] = await Promise.all([
-    checksAll ? listTerminatingClaims(kubectl, located.pods) : [],
-    get('services', parseServices),
-    get('endpointslices', parseEndpointSlices),
-    checksAll ? get('poddisruptionbudgets', parseDisruptionBudgets) : null,
-    located.pods.some(hasIstioProxy) ? getPeerAuthentications() : null,
-    checksAll
-      ? collectOrReportGap(reportGap, 'the Kubernetes version', null, () =>
-          getKubernetesMinorVersion(kubectl),
-        )
-      : null,
-  ]);
-  if (terminatingClaims === null) reportGap('persistentvolumeclaims cannot be read');
-  const resources = {
-    ...located,
-    profile,
-    voters: await collectOrReportGap(reportGap, 'the number of voters', null, countVoters),
-    services,
-    slices,
-    budgets,
-    policies,
-    terminatingClaims,
-    minor,
-  };
   const problems = await Promise.all(
-    (checksAll ? CHECKS : REJOIN_CHECKS).map((check) =>
+    (scope === 'all' ? CHECKS : REJOIN_CHECKS).map((check) =>
       collectOrReportGap(reportGap, `the Kubernetes objects (${check.name})`, null, () =>
         check(resources),
       ),
     ),
   );
   return {
+    ...collection,
     surroundings: problems.filter((problem) => problem !== null),
     clientServices: listClientServices(resources),
-    dnsNames: listPublishedNames(resources),
-    publishedAddresses: listPublishedAddresses(resources),
-    unreadKinds: unreadKinds
-      .filter((kind) => kind !== 'poddisruptionbudgets')
-      .sort((a, b) => a.localeCompare(b)),
     gaps,
   };
-}
-
-/**
- * Returns the API server's minor version, or null if it is unknown. A suffix that some providers
- * add, as in `37+`, is ignored.
- */
-async function getKubernetesMinorVersion(kubectl: Kubectl): Promise<number | null> {
-  const { out } = await kubectl.run(['get', '--raw', '/version'], DEFAULT_KUBECTL_LIMITS);
-  const [, minor] = /"minor":\s*"(\d+)/.exec(out.toString()) ?? [];
-  return minor === undefined ? null : Number(minor);
 }
 
 /**

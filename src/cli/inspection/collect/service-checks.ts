@@ -13,15 +13,17 @@ import type {
 } from '../../kubernetes/objects.ts';
 import { listLongRunningContainers, summarizeContainer } from '../../kubernetes/pods.ts';
 import { POD_NAME_LABEL } from '../../kubernetes/stateful-set.ts';
-import { type ClusterResources, createResourceFinding } from './cluster-resources.ts';
+import type { ClusterResources } from './cluster-resources.ts';
 import {
   type ClientService,
   type KubernetesResourceProblem,
   MAX_CLIENT_SERVICES,
   MAX_ENDPOINTS,
 } from './collection.ts';
+import { listEndpointAddresses, listSlicesOfService } from './endpoints.ts';
 import { listPodSpecs } from './locate.ts';
 import { summarizePodStatus } from './pod-details.ts';
+import { createResourceFinding } from './resource-finding.ts';
 
 /**
  * Reports a missing headless Service, without which the pods of a StatefulSet have no DNS names.
@@ -63,44 +65,6 @@ export function checkPublishNotReadyAddresses({
       SERVICE: quoteShellArgument(name) + formatFieldManagerFlag(service),
     }),
   });
-}
-
-/** The label that links an EndpointSlice to its Service (`discovery.k8s.io/v1`). */
-const SERVICE_LABEL = 'kubernetes.io/service-name';
-
-function listEndpointAddresses(slices: readonly EndpointSliceObject[], service: string): string[] {
-  return listSlicesOfService(slices, service).flatMap(({ endpoints }) =>
-    (endpoints ?? []).flatMap(({ addresses }) => addresses ?? []),
-  );
-}
-
-export function listSlicesOfService(
-  slices: readonly EndpointSliceObject[],
-  service: string,
-): EndpointSliceObject[] {
-  return slices.filter(({ metadata }) => metadata.labels?.[SERVICE_LABEL] === service);
-}
-
-/** Returns the DNS name of each pod that the headless Service publishes, without the cluster's domain. */
-export function listPublishedNames({
-  set,
-  slices,
-  namespace,
-}: ClusterResources): Map<string, string> {
-  const service = set?.spec.serviceName;
-  if (!service || slices === null || namespace === null) return new Map();
-  const hostnames = listSlicesOfService(slices, service)
-    .flatMap(({ endpoints }) => endpoints ?? [])
-    .flatMap(({ hostname, conditions }) =>
-      hostname && conditions?.ready !== false ? hostname : [],
-    );
-  return new Map(hostnames.map((name) => [name, `${name}.${service}.${namespace}.svc`]));
-}
-
-/** Returns the addresses of the headless Service's endpoints. */
-export function listPublishedAddresses({ set, slices }: ClusterResources): string[] {
-  const service = set?.spec.serviceName;
-  return service && slices !== null ? listEndpointAddresses(slices, service) : [];
 }
 
 /** Reports running members whose address is not an endpoint of the headless Service. */
