@@ -101,6 +101,7 @@ const QUORUM_ORDER = [
 const INSPECTION_ORDER = [
   'request.ts',
   'collect',
+  'checks',
   'analyze',
   'decode.ts',
   'explain-log.ts',

@@ -21,13 +21,13 @@ import { parseKernelTcpCounters, parseProcNetCounterGroup } from '../../sockets/
 import { createLogAnalyzer } from '../logs/analyzer.ts';
 import { createLogScanner } from '../logs/scanner.ts';
 import type { ParsedEnsembleData } from './analyze/analyze.ts';
+import { missesVoters } from './analyze/causes/scaling-causes.ts';
 import { isContainerFailing } from './analyze/containers.ts';
 import type { ParsedMemberData, ParsedSocketSnapshot } from './analyze/evaluate-member.ts';
-import { missesVoters } from './analyze/scaling-causes.ts';
+import { describePortChange } from './checks/port-checks.ts';
 import type { CollectedEnsembleData, CollectedPod, PodProcSnapshot } from './collect/collection.ts';
 import { resolveProfile } from './collect/detect-profile.ts';
 import { convertLegacyPodStatus, isKnownSidecar } from './collect/pod-details.ts';
-import { describePortChange } from './collect/port-checks.ts';
 import {
   addPorts,
   findPortDifferences,

@@ -22,7 +22,7 @@ import {
   explainUnrecognizedError,
   type LogExplanation,
   mergeExplanationsByQuote,
-} from './analyze/log-causes.ts';
+} from './analyze/causes/log-causes.ts';
 import { listLogNotes } from './analyze/log-notes.ts';
 import type { DiagnosedProblem, EnsembleDiagnosis } from './analyze/schema.ts';
 

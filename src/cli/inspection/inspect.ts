@@ -9,6 +9,7 @@ import {
   type EnsembleAnalysis,
   type ParsedEnsembleData,
 } from './analyze/analyze.ts';
+import { addResourceChecks } from './checks/resource-checks.ts';
 import { fetchSidecarPolicy } from './collect/admitted-sidecar.ts';
 import { deriveChangeHistory, fetchChangeHistory } from './collect/changes.ts';
 import {
@@ -33,7 +34,6 @@ import {
 import type { GivenLogin } from './collect/login-advice.ts';
 import { fetchMeshResources } from './collect/mesh-resources.ts';
 import type { DataCollectionDependencies } from './collect/read-pod.ts';
-import { addResourceChecks } from './collect/resource-checks.ts';
 import { parseCollectedData } from './decode.ts';
 import { addLogsAndEvents } from './logs-and-events.ts';
 import { type DetectionOverrides, formatTarget } from './request.ts';

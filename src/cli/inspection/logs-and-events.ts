@@ -4,9 +4,9 @@ import { getStopRequirements } from '../../collectors/server/stop-requirements.t
 import type { Profile } from '../../model/profile.ts';
 import type { Kubectl } from '../kubernetes/kubectl.ts';
 import type { PodObject } from '../kubernetes/objects.ts';
+import { isDnsError } from './analyze/causes/dns-causes.ts';
+import { isPodFailureEvent } from './analyze/causes/event-causes.ts';
 import { findBlockingContainer, findFailedDataServer } from './analyze/containers.ts';
-import { isDnsError } from './analyze/dns-causes.ts';
-import { isPodFailureEvent } from './analyze/event-causes.ts';
 import type {
   CollectedEnsembleData,
   CollectedPod,

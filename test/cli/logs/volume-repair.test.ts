@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { advisesChangingData } from '../../../src/cli/inspection/analyze/causes/volume-causes.ts';
 import { createDiagnosedProblem } from '../../../src/cli/inspection/analyze/evaluate-member.ts';
-import { advisesChangingData } from '../../../src/cli/inspection/analyze/volume-causes.ts';
 import type { LogSignature } from '../../../src/model/log-schema.ts';
 import { VOLUME_REPAIR_HINT } from '../../../src/model/volume-repair.ts';
 import { PROFILES } from '../../../src/profiles/index.ts';

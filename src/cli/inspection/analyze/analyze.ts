@@ -13,9 +13,12 @@ import { buildEnsembleView, toMemberReport } from '../../../quorum/ensemble/view
 import type { DataAgreement } from '../../../quorum/stop/stop-facts.ts';
 import type { CollectedEnsembleData } from '../collect/collection.ts';
 import type { PortDifference } from '../collect/ports-in-use.ts';
+import { compareMemberData } from './causes/divergence-causes.ts';
+import { findSplitBrain } from './causes/membership-causes.ts';
+import { addStrategyPatch, findPodFailureCauses } from './causes/pod-causes.ts';
+import { blamePolicyForRejection } from './causes/policy-causes.ts';
 import { findRankedFailureCauses } from './causes.ts';
 import { addChanges } from './change-ranking.ts';
-import { compareMemberData } from './divergence-causes.ts';
 import { describeUnreadEnsemble, listSteadyMembers } from './ensemble-facts.ts';
 import {
   type EvaluatedMember,
@@ -25,14 +28,11 @@ import {
   isMemberDown,
   type ParsedMemberData,
 } from './evaluate-member.ts';
-import { findSplitBrain } from './membership-causes.ts';
 import { adaptMeshAdvice, describeMeshResources } from './mesh-advice.ts';
 import { listObservations } from './observations.ts';
 import { analyzeNetworkPaths } from './paths.ts';
 import { deferRepairsUntilBackup } from './plan.ts';
-import { addStrategyPatch, findPodFailureCauses } from './pod-causes.ts';
 import { adaptPolicyAdvice } from './policy-advice.ts';
-import { blamePolicyForRejection } from './policy-causes.ts';
 import type { DiagnosedMember, DiagnosedProblem, EnsembleDiagnosis, Health } from './schema.ts';
 import { joinSummary, type SummaryParts, summarizeDiagnosis } from './summary.ts';
 import { blameSidecarForPendingPod } from './unscheduled-sidecar.ts';

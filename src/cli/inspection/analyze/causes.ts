@@ -1,45 +1,59 @@
 /** Runs every finder of causes, and passes the results to the ranking. */
 
 import { hasRole } from '../../../model/findings.ts';
-import { findDeniedPeerPorts, findFailedZtunnels } from './ambient-causes.ts';
-import { findClientServiceFaults } from './client-service-causes.ts';
-import { findDivergedData } from './divergence-causes.ts';
+import { findDeniedPeerPorts, findFailedZtunnels } from './causes/ambient-causes.ts';
+import { findClientServiceFaults } from './causes/client-service-causes.ts';
+import { findDivergedData } from './causes/divergence-causes.ts';
 import {
   findHiddenMembers,
   findNamingMistakes,
   findResolverFaults,
   isDnsError,
   suspectHiddenMembers,
-} from './dns-causes.ts';
-import {
-  type AnalysisContext,
-  type CauseContext,
-  createDiagnosedProblem,
-} from './evaluate-member.ts';
+} from './causes/dns-causes.ts';
 import {
   findDownMembers,
   findFailingMajority,
   findOrderedStartDeadlock,
   findReleasedPods,
-} from './lifecycle-causes.ts';
+} from './causes/lifecycle-causes.ts';
 import {
   findFailuresReportedBySidecars,
   findHungMembers,
   groupMemberProblemsByCode,
-} from './member-causes.ts';
-import { listMemberFindings, listOtherSidecarFindings } from './member-findings.ts';
+} from './causes/member-causes.ts';
 import {
   findDifferingVoterLists,
   findMembersWithWrongList,
   findSplitBrain,
-} from './membership-causes.ts';
-import { classifyMeshCauses } from './mesh-causes.ts';
-import { findNetworkFailureCauses } from './network-causes.ts';
-import { findBlockingPolicies, listPolicyDoubts } from './network-policy-causes.ts';
+} from './causes/membership-causes.ts';
+import { classifyMeshCauses } from './causes/mesh-causes.ts';
+import { findNetworkFailureCauses } from './causes/network-causes.ts';
+import { findBlockingPolicies, listPolicyDoubts } from './causes/network-policy-causes.ts';
+import { findPlacementRisks } from './causes/placement-causes.ts';
+import { findOutdatedPolicy } from './causes/policy-causes.ts';
+import { findMembersWithSwappedPorts } from './causes/port-causes.ts';
+import {
+  findDownDataServers,
+  findOpenSlots,
+  findUnsyncedReplicas,
+} from './causes/replication-causes.ts';
+import { findScaledDownVoters, findUnlistedPods } from './causes/scaling-causes.ts';
+import { findUnreachableSidecars } from './causes/sidecar-causes.ts';
+import {
+  findLoneWriter,
+  findSeveralWriters,
+  findUnassignedServers,
+} from './causes/status-causes.ts';
+import { findUnreadyPods } from './causes/unready-causes.ts';
+import { advisesChangingData, findSharedVolumes } from './causes/volume-causes.ts';
+import {
+  type AnalysisContext,
+  type CauseContext,
+  createDiagnosedProblem,
+} from './evaluate-member.ts';
+import { listMemberFindings, listOtherSidecarFindings } from './member-findings.ts';
 import { promoteNotes } from './note-effects.ts';
-import { findPlacementRisks } from './placement-causes.ts';
-import { findOutdatedPolicy } from './policy-causes.ts';
-import { findMembersWithSwappedPorts } from './port-causes.ts';
 import {
   type Candidate,
   collectMembers,
@@ -48,15 +62,9 @@ import {
   mayDiscardWrites,
   rankCauses,
 } from './ranking.ts';
-import { findDownDataServers, findOpenSlots, findUnsyncedReplicas } from './replication-causes.ts';
 import { findUnseenOutages, isIndependentOutage } from './reported-outages.ts';
-import { findScaledDownVoters, findUnlistedPods } from './scaling-causes.ts';
 import type { DiagnosedProblem } from './schema.ts';
-import { findUnreachableSidecars } from './sidecar-causes.ts';
-import { findLoneWriter, findSeveralWriters, findUnassignedServers } from './status-causes.ts';
-import { findUnreadyPods } from './unready-causes.ts';
 import { putFailingMemberFirst, verifyCause } from './verify-causes.ts';
-import { advisesChangingData, findSharedVolumes } from './volume-causes.ts';
 
 /**
  * Finds all problems of an ensemble, and sorts them so that root causes come before their symptoms.

@@ -5,14 +5,14 @@
  */
 import { hasRole, hasTrait } from '../../../model/findings.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
+import { KEEP_OUTDATED_PODS_ADVICE } from '../checks/resource-checks.ts';
 import type { CollectedEnsembleData } from '../collect/collection.ts';
-import { KEEP_OUTDATED_PODS_ADVICE } from '../collect/resource-checks.ts';
-import { type Change, findChanges } from './change-causes.ts';
+import { type Change, findChanges } from './causes/change-causes.ts';
+import { advisesChangingData } from './causes/volume-causes.ts';
 import { type ChangeContext, classifyMembers } from './change-members.ts';
 import type { AnalysisContext } from './evaluate-member.ts';
 import { classifyEvidence, isWarningOrCritical, shareMember } from './ranking.ts';
 import type { DiagnosedProblem } from './schema.ts';
-import { advisesChangingData } from './volume-causes.ts';
 
 const NETWORK_FIELDS = /^(?:labels|annotations|hostNetwork|initContainers|containers\[[^\]]*\]:)/;
 const STORAGE_FIELDS = /volume|\.image:/;

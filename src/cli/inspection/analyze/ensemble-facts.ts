@@ -1,8 +1,8 @@
 /** Describes what an inspection of the pods shows about each member, for the decision to evict one. */
 import type { EnsembleFacts } from '../../../quorum/ensemble/quorum-model.ts';
+import { findHungMembers } from './causes/member-causes.ts';
+import { findNetworkFailureCauses } from './causes/network-causes.ts';
 import { type AnalysisContext, isMemberDown } from './evaluate-member.ts';
-import { findHungMembers } from './member-causes.ts';
-import { findNetworkFailureCauses } from './network-causes.ts';
 
 /**
  * Lists the members whose two socket snapshots show neither a hang nor packet loss. The servers keep

@@ -8,8 +8,8 @@ import {
   MESH_HINT_BY_KIND,
 } from '../../../model/mesh-advice.ts';
 import { ISTIO_ROOT_NAMESPACE } from '../../kubernetes/traffic-resources.ts';
+import { createResourceFinding } from '../checks/resource-finding.ts';
 import type { KubernetesResourceProblem, MeshResources } from '../collect/collection.ts';
-import { createResourceFinding } from '../collect/resource-finding.ts';
 import type { AnalysisContext } from './evaluate-member.ts';
 import { listProxyPorts } from './member-findings.ts';
 import type { DiagnosedProblem } from './schema.ts';

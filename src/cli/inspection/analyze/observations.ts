@@ -1,6 +1,7 @@
 /** Lists what `kubectl describe` and `kubectl logs` would show about a member whose failure is unexplained. */
 import { hasRole } from '../../../model/findings.ts';
 import type { ContainerState } from '../collect/collection.ts';
+import { findNewestWarning } from './causes/event-causes.ts';
 import { describeContainerState, findBlockingContainer } from './containers.ts';
 import {
   type AnalysisContext,
@@ -9,7 +10,6 @@ import {
   isFailing,
   isMemberDown,
 } from './evaluate-member.ts';
-import { findNewestWarning } from './event-causes.ts';
 import { isWarningOrCritical } from './ranking.ts';
 import type { DiagnosedProblem } from './schema.ts';
 

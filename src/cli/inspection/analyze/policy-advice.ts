@@ -4,9 +4,9 @@ import { formatPolicyName } from '../../../model/policy-command.ts';
 import { quoteShellArgument } from '../../../model/shell.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
 import { CONTAINER_NAME } from '../../kubernetes/pods.ts';
+import { REPLACE_POD_ADVICE } from './causes/pod-causes.ts';
 import { isContainerFailing } from './containers.ts';
 import { type EvaluatedMember, findServerContainerState, isInQuorum } from './evaluate-member.ts';
-import { REPLACE_POD_ADVICE } from './pod-causes.ts';
 import type { DiagnosedProblem } from './schema.ts';
 
 /** Returns true if the member's only known fault is a sidecar that is not in the template. */

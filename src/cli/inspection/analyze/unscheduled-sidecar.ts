@@ -7,8 +7,8 @@ import {
 import { quoteShellArgument } from '../../../model/shell.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
 import type { CollectedEnsembleData } from '../collect/collection.ts';
+import { REPLACE_POD_ADVICE } from './causes/pod-causes.ts';
 import type { EvaluatedMember } from './evaluate-member.ts';
-import { REPLACE_POD_ADVICE } from './pod-causes.ts';
 import type { DiagnosedProblem } from './schema.ts';
 
 type PolicyFacts = Pick<CollectedEnsembleData, 'sidecarPolicy' | 'namespace'>;

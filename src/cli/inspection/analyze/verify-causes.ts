@@ -5,6 +5,7 @@ import { quoteShellArgument } from '../../../model/shell.ts';
 import { type Address, acceptsConnectionsAt, type Socket } from '../../../model/socket.ts';
 import { VOLUME_REPAIR_HINT } from '../../../model/volume-repair.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
+import { advisesChangingData } from './causes/volume-causes.ts';
 import {
   type CauseContext,
   type EvaluatedMember,
@@ -14,7 +15,6 @@ import {
 import { listLoggedEndpoints } from './logged-endpoints.ts';
 import { collectMembers, isWarningOrCritical } from './ranking.ts';
 import type { DiagnosedProblem } from './schema.ts';
-import { advisesChangingData } from './volume-causes.ts';
 
 interface Facts extends CauseContext {
   /** The members that the cause names. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { findPartialPartitionCause } from '../../../../src/cli/inspection/analyze/network-causes.ts';
+import { findPartialPartitionCause } from '../../../../src/cli/inspection/analyze/causes/network-causes.ts';
 import type { NetworkPath } from '../../../../src/cli/inspection/analyze/schema.ts';
 import { zookeeper } from '../../../../src/profiles/zookeeper.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { findPartitionedGroups } from '../../../../src/cli/inspection/analyze/network-causes.ts';
+import { findPartitionedGroups } from '../../../../src/cli/inspection/analyze/causes/network-causes.ts';
 import {
   analyzeNetworkPaths,
   type NetworkPathEndpoint,

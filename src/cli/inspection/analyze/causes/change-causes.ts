@@ -1,0 +1,268 @@
+/** Finds the changes that separate the failing members from the working ones, whatever the fault is. */
+import { joinWithAnd } from '../../../../util/terminal.ts';
+import { type ChangeContext, type ComparedMember, RELATED_WITHIN_MS } from '../change-members.ts';
+import { createDiagnosedProblem } from '../evaluate-member.ts';
+import { adviseConfigMapRestore, advisePodRestore, adviseRollback } from '../rollback-advice.ts';
+import type { DiagnosedProblem } from '../schema.ts';
+
+/** How a change relates in time to the failure of its members. */
+type Timing =
+  /** The members with the change fail, and others work without it. */
+  | 'separates'
+  /** The members have failed since they received the change, but no member works without it. */
+  | 'coincides'
+  /** The members have just received the change, and may still join. */
+  | 'too-early'
+  /** The members have worked as they are now. */
+  | 'distant';
+
+export interface Change {
+  readonly problem: DiagnosedProblem;
+  readonly timing: Timing;
+}
+
+/** Charts put the checksum of their Secret into an annotation, so that a new password replaces the pods. */
+const SECRET_FIELD = /^[^ ]*(?:(?<!imagePull)secret|password)/i;
+const SECRET_CAUTION =
+  'If a password has changed, the new pods cannot log in to the old ones. In that case, first restore the previous password in its Secret, because a rollback does not restore it. ';
+
+export function findChanges(context: ChangeContext): Change[] {
+  const revisions = new Set(context.members.flatMap(({ revision }) => revision ?? []));
+  // The pods that an operator creates without a StatefulSet have no revision.
+  const shareTemplate =
+    revisions.size === 1 || (revisions.size === 0 && context.history.set === null);
+  return [
+    ...[...revisions].flatMap((revision) => findRevisionChange(context, revision)),
+    ...findMissedRevision(context),
+    ...findConfigMapChanges(context),
+    ...(shareTemplate ? findDifferingPod(context) : []),
+  ];
+}
+
+function findRevisionChange(context: ChangeContext, revision: string): Change[] {
+  const { history, members } = context;
+  const changed = members.filter((one) => one.revision === revision);
+  const others = members.filter((one) => one.revision !== revision && one.exists);
+  const { ageMs = null } = history.revisions.find(({ name }) => name === revision) ?? {};
+  const { failing, timing } = selectAffected(changed, others, ageMs, ({ hasWorked }) => hasWorked);
+  const reference = others.find(isWorking) ?? others[0];
+  const target =
+    reference?.revision ?? history.revisions.find(({ name }) => name !== revision)?.name;
+  if (failing.length === 0 || !target || !isNewer(context, revision, others)) return [];
+  const { fields } =
+    history.comparisons.find(({ from, to }) => from === target && to === revision) ?? {};
+  // A restart creates a revision too, but a rollback would then change nothing.
+  if (fields?.length === 0) return [];
+  const unchanged = others.filter((one) => one.revision === target);
+  const comparison =
+    reference === undefined
+      ? `The previous revision is ${target}.`
+      : `${formatSubject(unchanged, unchanged.every(isWorking) ? 'work' : 'remain')} on ${target}.`;
+  const advice = adviseRollback(context, failing, target, timing === 'coincides');
+  const hasNewImage = fields?.some((line) => /^containers\[[^\]]*\]\.image:/.test(line));
+  const caution =
+    hasNewImage && reference === undefined
+      ? 'If the new image has run, first check that the system supports a downgrade. '
+      : '';
+  const hasNewSecret = fields?.some((line) => SECRET_FIELD.test(line)) && reference !== undefined;
+  const subject = formatSubject(failing, timing === 'too-early' ? 'start' : 'fail');
+  const problem = createDiagnosedProblem({
+    code: 'revision-changed',
+    certainty: 'suspected',
+    members: listNames(failing),
+    headline: `${subject} on a new revision${summarizeFields(fields ?? [])}`,
+    summary: `${subject} on the new revision ${revision}. ${comparison}`,
+    cause:
+      timing !== 'coincides'
+        ? 'The pod template changed, and no working pod has the change.'
+        : 'The change is suspected only because the failure began soon after it.',
+    evidence: fields ?? ['The fields are unknown, because the revisions were not read.'],
+    ...advice,
+    remedy: caution + (hasNewSecret ? SECRET_CAUTION : '') + advice.remedy,
+  });
+  return [{ problem, timing }];
+}
+
+/** A rollout can leave the last old pods behind, for example if it changes the peers' port or key. */
+function findMissedRevision({ history, members }: ChangeContext): Change[] {
+  const revision = history.set?.updateRevision;
+  const working = members.filter(isWorking);
+  const failing = members.filter(isFailingOrBlamed);
+  const previous = failing[0]?.revision;
+  if (!revision || !previous || previous === revision || working.length === 0) return [];
+  const isSeparated =
+    working.every((one) => one.revision === revision) &&
+    failing.every((one) => one.revision === previous);
+  const { fields } =
+    history.comparisons.find(({ from, to }) => from === previous && to === revision) ?? {};
+  // A pod whose revision is the newer one is stuck after a rollback, which is a change of its own.
+  const isStuck = isNewer({ history, members }, previous, working);
+  if (!isSeparated || isStuck || fields === undefined || fields.length === 0) return [];
+  const problem = createDiagnosedProblem({
+    code: 'revision-changed',
+    certainty: 'suspected',
+    members: listNames(failing),
+    headline: `${formatSubject(failing, 'lack')} the revision of the working pods${summarizeFields(fields)}`,
+    summary: `${formatSubject(failing, 'fail')} on the old revision ${previous}. ${formatSubject(working, 'work')} on ${revision}.`,
+    cause: 'The pod template changed, and only the working pods have the change.',
+    remedy:
+      'Check whether all members must agree on a changed field. If so, replace the failing pods, and restart no other member.',
+    evidence: fields,
+  });
+  return [{ problem, timing: 'distant' }];
+}
+
+/** After a rollback, a stuck pod keeps a revision that is neither the current nor the updated one. */
+function isNewer(
+  { history: { set }, members }: Pick<ChangeContext, 'history' | 'members'>,
+  revision: string,
+  others: readonly ComparedMember[],
+): boolean {
+  if (revision === set?.updateRevision) return true;
+  // A revision is named after its StatefulSet, and the pods of two StatefulSets always differ.
+  const prefix = revision.replace(/[^-]*$/, '');
+  if (others.some((other) => other.revision?.replace(/[^-]*$/, '') !== prefix)) return false;
+  return (
+    revision !== set?.currentRevision &&
+    members
+      .filter((one) => one.revision === revision)
+      .every(({ ageMs }) => ageMs !== null && others.every((other) => (other.ageMs ?? 0) > ageMs))
+  );
+}
+
+function findConfigMapChanges(context: ChangeContext): Change[] {
+  return context.history.configMaps.flatMap((map) => {
+    const users = context.members.filter(
+      ({ name, serverAgeMs }) => map.pods.includes(name) && serverAgeMs !== null,
+    );
+    const changed = users.filter(({ serverAgeMs }) => (serverAgeMs ?? 0) <= map.ageMs);
+    const others = users.filter((one) => !changed.includes(one));
+    const { failing, timing } = selectAffected(
+      // A restart gives the new content also to a server whose pod was already failing.
+      changed.filter((one) => isWorking(one) || !wasUnreadyBefore(one, map.ageMs)),
+      others,
+      map.ageMs,
+      ({ unreadyMs, serverAgeMs, hasServerWorked }) =>
+        hasServerWorked ||
+        (unreadyMs !== null && (serverAgeMs ?? 0) - unreadyMs > RELATED_WITHIN_MS),
+    );
+    if (failing.length === 0) return [];
+    const headline = `ConfigMap ${map.name} changed before ${joinWithAnd(listNames(failing))} started`;
+    const problem = createDiagnosedProblem({
+      code: 'configmap-changed',
+      certainty: 'suspected',
+      members: listNames(failing),
+      headline,
+      summary: `${headline}${others.length === 0 ? '' : `, and after ${joinWithAnd(listNames(others))} started`}.`,
+      cause: `The new content of the ConfigMap ${timing === 'separates' ? 'is the likely' : 'may be the'} cause, because no working server has started with it.`,
+      evidence: [`configmap/${map.name}: last written ${formatAge(map.ageMs)} ago`],
+      ...adviseConfigMapRestore(context, failing, map, timing === 'coincides'),
+    });
+    return { problem, timing };
+  });
+}
+
+function findDifferingPod(context: ChangeContext): Change[] {
+  const [member, ...more] = context.members.filter((one) => !isWorking(one));
+  if (member === undefined || member.state === 'undecided') return [];
+  if (more.length > 0 || member.uniqueFields.length === 0) return [];
+  const problem = createDiagnosedProblem({
+    code: 'pod-spec-differs',
+    certainty: 'suspected',
+    members: [member.name],
+    headline: `${member.name} differs from the working pods${summarizeFields(member.uniqueFields)}`,
+    summary: `${member.name} ${isFailingOrBlamed(member) ? 'fails' : 'has not joined yet'}, and its spec differs in fields on which all working pods agree.`,
+    cause: 'A person, an operator or an admission controller has changed this pod.',
+    evidence: member.uniqueFields,
+    ...advisePodRestore(context, [member]),
+  });
+  return [{ problem, timing: isFailingOrBlamed(member) ? 'separates' : 'too-early' }];
+}
+
+/**
+ * Returns the members that a change may explain. A member that works with the change, or that fails
+ * without it, is evidence against it. If no member works, only the timing can link the change to the
+ * failure, and a running member may fail merely because it has no quorum.
+ */
+function selectAffected(
+  changed: readonly ComparedMember[],
+  others: readonly ComparedMember[],
+  changeAgeMs: number | null,
+  hasWorkedWithChange: (member: ComparedMember) => boolean,
+): { readonly failing: readonly ComparedMember[]; readonly timing: Timing } {
+  const none = { failing: [], timing: 'distant' } as const;
+  if (changed.some(isWorking)) return none;
+  const failing = changed.filter(isFailingOrBlamed);
+  const recent = failing.filter((one) => !hasWorkedWithChange(one));
+  if (others.some(mayWork)) {
+    if (others.some(isFailing)) return none;
+    if (recent.length > 0) return { failing: recent, timing: 'separates' };
+    if (failing.length > 0) return { failing, timing: 'distant' };
+    return { failing: changed.filter(({ state }) => state === 'joining'), timing: 'too-early' };
+  }
+  if (failsWithoutChange(changed, others, changeAgeMs)) return none;
+  const started = changed.filter(({ isDown, hasCrashed }) => !isDown || hasCrashed);
+  if (started.length > 0 && started.every(({ hasServerWorked }) => hasServerWorked)) return none;
+  const soonAfter = recent.filter(({ unreadyMs, ageMs }) => {
+    const sinceMs = changeAgeMs ?? ageMs;
+    return sinceMs !== null && sinceMs - (unreadyMs ?? 0) <= RELATED_WITHIN_MS;
+  });
+  // A server that still runs without the change, beside servers that crash with it, is a comparison too.
+  const isSeparated = others.length > 0 && soonAfter.every(({ hasCrashed }) => hasCrashed);
+  return { failing: soonAfter, timing: isSeparated ? 'separates' : 'coincides' };
+}
+
+/** Returns true if the members without the change show that the outage has another cause. */
+function failsWithoutChange(
+  changed: readonly ComparedMember[],
+  others: readonly ComparedMember[],
+  changeAgeMs: number | null,
+): boolean {
+  if (others.some(({ isDown }) => isDown)) return true;
+  // If a majority of the voters lacks the change, those voters could form a quorum by themselves, so the
+  // change does not explain their failure. This test also works if no pod's readiness dates the outage.
+  const voters = [...changed, ...others].filter(({ isVoter }) => isVoter);
+  const failing = voters.filter((one) => others.includes(one) && isFailing(one));
+  if (failing.length > voters.length / 2) return true;
+  return others.length > 0 && others.every((one) => wasUnreadyBefore(one, changeAgeMs));
+}
+
+function wasUnreadyBefore({ unreadyMs }: ComparedMember, changeAgeMs: number | null): boolean {
+  return unreadyMs !== null && changeAgeMs !== null && unreadyMs > changeAgeMs;
+}
+
+function summarizeFields([first, ...more]: readonly string[]): string {
+  if (first === undefined) return '';
+  const path = first.replace(/^containers\[[^\]]*\]\./, '').split(': ', 1)[0];
+  return ` (changed: ${path}${more.length === 0 ? '' : ` and ${more.length} more`})`;
+}
+
+function formatAge(ageMs: number): string {
+  const minutes = Math.max(1, Math.round(ageMs / 60_000));
+  return minutes < 120 ? `${minutes} min` : `${Math.round(minutes / 60)} h`;
+}
+
+function formatSubject(members: readonly ComparedMember[], verb: string): string {
+  return `${joinWithAnd(listNames(members))} ${verb}${members.length === 1 ? 's' : ''}`;
+}
+
+function listNames(members: readonly ComparedMember[]): string[] {
+  return members.map(({ name }) => name);
+}
+
+function isWorking({ state }: ComparedMember): boolean {
+  return state === 'working';
+}
+
+/** A ready pod that could not be read is still a better reference than the timing alone. */
+function mayWork(member: ComparedMember): boolean {
+  return isWorking(member) || (member.mayVote && member.unreadyMs === null);
+}
+
+function isFailingOrBlamed(member: ComparedMember): boolean {
+  return isFailing(member) || member.state === 'blamed';
+}
+
+function isFailing({ state }: ComparedMember): boolean {
+  return state === 'failing';
+}

@@ -1,0 +1,207 @@
+import { formatRemedy } from '../../../../model/cause-remedies.ts';
+import type { PodFailureDetails } from '../../collect/collection.ts';
+import {
+  type EvaluatedMember,
+  findServerContainerState,
+  isMemberDown,
+} from '../evaluate-member.ts';
+import type { MemberFailureExplanation } from '../explanations.ts';
+
+type PodEvent = PodFailureDetails['events'][number];
+
+interface EventRule extends Pick<MemberFailureExplanation, 'code' | 'title' | 'cause' | 'remedy'> {
+  /** The pattern is tested against a Kubernetes event in the form `REASON: MESSAGE`. */
+  readonly pattern: RegExp;
+  /**
+   * Returns true if the pod is still in the state that the event describes. This check is needed
+   * because Kubernetes keeps an event after the problem is resolved.
+   */
+  readonly appliesTo: (member: EvaluatedMember, event: string) => boolean;
+}
+
+function isBeingCreated({ phase, addresses }: EvaluatedMember): boolean {
+  return phase === 'Pending' && addresses.length === 0;
+}
+
+const UNBOUND_CLAIM = /^FailedScheduling:.* unbound .*PersistentVolumeClaims/;
+
+const EVENT_RULES: readonly EventRule[] = [
+  {
+    // Only the API server's rejections show that the template or a policy must change.
+    code: 'pod-creation-failed',
+    pattern: /^FailedCreate:(?!.*(?:forbidden|invalid|denied|webhook|quota|violates))/i,
+    appliesTo: ({ phase }) => phase === 'Absent',
+    title: 'the pod cannot be created',
+    cause: 'The StatefulSet controller reports the quoted error for the pod or its volume claim.',
+    remedy:
+      'Read the object that the error names with kubectl describe. The StatefulSet controller retries automatically.',
+  },
+  {
+    code: 'pod-creation-failed',
+    pattern: /^FailedCreate:/,
+    appliesTo: ({ phase }) => phase === 'Absent',
+    title: 'the pod cannot be created',
+    cause:
+      'The API server rejects the pod or its volume claim, for example because of an invalid field, a quota or an admission policy.',
+    remedy: formatRemedy('pod-creation-failed'),
+  },
+  {
+    code: 'storage-class-missing',
+    pattern: /^ProvisioningFailed: storageclass\S* \S+ not found/,
+    appliesTo: ({ node }) => node === null,
+    title: "the storage class of the pod's volume does not exist",
+    cause: 'A volume claim names a StorageClass that does not exist, so no volume is created.',
+    remedy: formatRemedy('storage-class-missing'),
+  },
+  {
+    code: 'pod-unschedulable',
+    pattern: UNBOUND_CLAIM,
+    appliesTo: ({ node }) => node === null,
+    title: 'the pod cannot be scheduled because its volume claim is not bound',
+    cause:
+      'The storage class of the claim does not exist, there is no default class, or the provisioner has not created a volume.',
+    remedy:
+      'Read the events of the Pending claim with kubectl describe pvc, and compare its storageClassName with kubectl get storageclass.',
+  },
+  {
+    code: 'pod-unschedulable',
+    pattern: /^FailedScheduling:.* scheduling gates/,
+    appliesTo: ({ node }) => node === null,
+    title: 'a scheduling gate holds the pod back',
+    cause: 'The scheduler ignores a pod until a controller has removed its spec.schedulingGates.',
+    remedy:
+      'Repair the controller that the gate names, or remove the gate from the pod and from its template.',
+  },
+  {
+    code: 'pod-unschedulable',
+    pattern: /^FailedScheduling:/,
+    appliesTo: ({ node }) => node === null,
+    title: 'the pod cannot be scheduled',
+    cause: "No node satisfies the pod's resource requests, placement rules and volumes.",
+    remedy: formatRemedy('pod-unschedulable'),
+  },
+  {
+    code: 'pod-evicted',
+    pattern: /^Evicted:/,
+    appliesTo: isMemberDown,
+    title: 'the kubelet evicted the pod',
+    cause: 'The node ran short of a resource, or the pod exceeded its ephemeral storage limit.',
+    remedy: formatRemedy('pod-evicted'),
+  },
+  {
+    code: 'volume-mount-failed',
+    // If the password is a word such as `secret`, the message has the mask in its place.
+    pattern: /^FailedMount:.*(?:(?:configmaps?|secrets?|\*{3}) \S+ not found|non-existent \S+ key)/,
+    appliesTo: isBeingCreated,
+    title: 'a volume cannot be mounted',
+    cause: 'A ConfigMap, a Secret or one of their keys is missing.',
+    remedy:
+      'Create the object or key that the event names, or correct its name in the pod template.',
+  },
+  {
+    code: 'volume-mount-failed',
+    pattern: /^Failed(?:Mount|AttachVolume):/,
+    appliesTo: isBeingCreated,
+    title: 'a volume cannot be mounted',
+    cause: 'The kubelet or the storage driver cannot provide the volume that the event names.',
+    remedy: formatRemedy('volume-mount-failed'),
+  },
+  {
+    code: 'pod-sandbox-failed',
+    pattern: /^FailedCreatePodSandBox:/,
+    appliesTo: isBeingCreated,
+    title: 'the pod sandbox cannot be created',
+    cause:
+      "The node's container runtime or network plugin fails, or it rejects a setting of the pod.",
+    remedy: formatRemedy('pod-sandbox-failed'),
+  },
+  {
+    code: 'node-not-ready',
+    pattern: /^Node(?:NotReady|Lost):/,
+    // If a node is unreachable, the control plane marks its pods as unready. The containers still
+    // appear ready, because only the kubelet updates container states.
+    appliesTo: (member) =>
+      member.ready === false && member.details.containers.every(({ isReady }) => isReady),
+    title: "the pod's node is not ready",
+    cause: 'The node is down, or its kubelet cannot reach the API server.',
+    remedy: formatRemedy('node-not-ready'),
+  },
+  {
+    code: 'liveness-probe-failed',
+    pattern: /^Killing: .*failed (?:liveness|startup) probe/,
+    appliesTo: wasServerKilled,
+    title: 'the kubelet restarts the server because a liveness or startup probe fails',
+    cause:
+      'The liveness or startup probe is misconfigured, depends on the quorum, or gives the server too little time to load its data.',
+    remedy: formatRemedy('liveness-probe-failed'),
+  },
+];
+
+/**
+ * The exit codes of a container that the kubelet has stopped: 0 for a clean shutdown, 137 for
+ * SIGKILL, and 143 for SIGTERM.
+ */
+const KUBELET_KILL_EXIT_CODES = [0, 137, 143];
+
+/** The event names its container, which may be a sidecar. */
+function wasServerKilled(member: EvaluatedMember, event: string): boolean {
+  const server = findServerContainerState(member);
+  if (!server?.lastExit || !event.includes(` ${server.name} failed `)) return false;
+  return KUBELET_KILL_EXIT_CODES.includes(server.lastExit.code);
+}
+
+function formatEvent({ reason, message }: PodEvent): string {
+  return `${reason}: ${message}`;
+}
+
+/** Returns true if an event can explain a failing pod. */
+export function isPodFailureEvent(event: PodEvent): boolean {
+  const text = formatEvent(event);
+  return READINESS_FAILURE.test(text) || EVENT_RULES.some(({ pattern }) => pattern.test(text));
+}
+
+const READINESS_FAILURE = /^Unhealthy: Readiness probe (?:failed|errored)/;
+
+/** Returns the kubelet's latest message about a failed readiness check, which includes the check's output. */
+export function findReadinessFailure({ details }: EvaluatedMember): string | null {
+  return (
+    details.events.find((event) => READINESS_FAILURE.test(formatEvent(event)))?.message ?? null
+  );
+}
+
+/**
+ * Returns the newest event that may still apply. A restart back-off is left out, because the
+ * container's state shows it.
+ */
+export function findNewestWarning(member: EvaluatedMember): string | null {
+  const isCurrent = (event: string): boolean => {
+    const rule = EVENT_RULES.find(({ pattern }) => pattern.test(event));
+    if (rule !== undefined) return rule.appliesTo(member, event);
+    if (READINESS_FAILURE.test(event)) return member.ready === false && !isMemberDown(member);
+    return !event.startsWith('BackOff: Back-off restarting');
+  };
+  return member.details.events.map(formatEvent).find(isCurrent) ?? null;
+}
+
+/**
+ * Explains the first event that still applies. The pod's present conditions come first in the list,
+ * followed by its events from the newest to the oldest.
+ */
+export function explainEvents(member: EvaluatedMember): MemberFailureExplanation | null {
+  const explanations = member.details.events.map(formatEvent).flatMap((summary) => {
+    const rule = EVENT_RULES.find(({ pattern }) => pattern.test(summary));
+    if (!rule?.appliesTo(member, summary)) return [];
+    const { code, title, cause, remedy } = rule;
+    return { code, title, cause, remedy, member: member.name, summary, evidence: [] };
+  });
+  const [first] = explanations;
+  if (first === undefined) return null;
+  // The claim's own event says why it is not bound.
+  if (UNBOUND_CLAIM.test(first.summary)) {
+    return explanations.find(({ code }) => code === 'storage-class-missing') ?? first;
+  }
+  // A pod that has become ready since the event may be out of the quorum for another reason.
+  return member.ready === true && !isMemberDown(member)
+    ? { ...first, certainty: 'suspected' }
+    : first;
+}

@@ -1,0 +1,117 @@
+/** Finds a StatefulSet whose replicas were changed without the servers' voter list. */
+import { formatRemedy } from '../../../../model/cause-remedies.ts';
+import { quoteShellArgument } from '../../../../model/shell.ts';
+import { joinWithAnd } from '../../../../util/terminal.ts';
+import type { CollectedPod } from '../../collect/collection.ts';
+import { formatVoters, includesMember } from '../../collect/member-lists.ts';
+import { hasExitedWithError } from '../containers.ts';
+import {
+  type AnalysisContext,
+  createDiagnosedProblem,
+  isInQuorum,
+  isLeader,
+} from '../evaluate-member.ts';
+import type { DiagnosedProblem } from '../schema.ts';
+import { listNames, RESIZE_GUIDE } from './membership-causes.ts';
+
+/**
+ * Returns true if the server itself misses voters: it does not serve, or it keeps dialing them. A sidecar
+ * that expects more members than there are pods is then right, and not merely outdated.
+ */
+export function missesVoters({ server, report, sidecarFindings = [] }: CollectedPod): boolean {
+  return (
+    (server?.status.state ?? report?.fault) === 'not-serving' ||
+    sidecarFindings.some(({ code }) => code === 'peer-connecting')
+  );
+}
+
+/**
+ * Reports members that are still configured as voters although a scale-down of the StatefulSet
+ * removes their pods.
+ */
+export function findScaledDownVoters(context: AnalysisContext): DiagnosedProblem[] {
+  const { members, hasQuorum } = context;
+  const remaining = members.filter(({ isSurplus }) => !isSurplus);
+  const lists = remaining.flatMap(({ list }) => list ?? []);
+  // The list of a single follower may be wrong, so it does not prove a scale-down.
+  const isVoter = (name: string): boolean =>
+    remaining.some((member) => isLeader(member) && member.list?.voters.includes(name)) ||
+    lists.filter(({ voters }) => voters.includes(name)).length * 2 > lists.length;
+  const removed = listNames(members.filter(({ name, isSurplus }) => isSurplus && isVoter(name)));
+  const [first] = removed;
+  if (first === undefined) return [];
+  const replicas = remaining.length;
+  return [
+    createDiagnosedProblem({
+      code: 'scaled-below-voters',
+      severity: hasQuorum ? 'warning' : 'critical',
+      certainty: lists.some(({ source }) => source === 'server') ? 'confirmed' : 'suspected',
+      members: removed,
+      headline: `replicas is ${replicas}, but the voter list still includes ${joinWithAnd(removed)}`,
+      summary:
+        'The StatefulSet was scaled to fewer replicas than there are configured voters, so the removed pods count as failed voters.',
+      cause:
+        "kubectl scale does not change the servers' voter list. Pods whose readiness comes from quorum-probe may also stay ready without a quorum, because the sidecar expects the missing pods to return.",
+      ...adviseScaling('scaled-below-voters', first, replicas + removed.length, context),
+      evidence: [...new Set(lists.map((list) => `voters: ${formatVoters(list)}`))],
+    }),
+  ];
+}
+
+/** Reports the last pods of a StatefulSet if no member list includes them and their servers exit. */
+export function findUnlistedPods(context: AnalysisContext): DiagnosedProblem[] {
+  const { members } = context;
+  const lists = members.flatMap(({ list }) => list ?? []);
+  const size =
+    members.findLastIndex(({ name }) => lists.some((list) => includesMember(list, name))) + 1;
+  const added = members.slice(size);
+  const exiting = added.find(({ details }) =>
+    details.containers.some((one) => one.role === 'server' && hasExitedWithError(one)),
+  );
+  // A scale-down is harmless only if none of these pods can be a voter under another name.
+  const mayVote =
+    lists.some(({ externalVoters }) => externalVoters > 0) ||
+    added.some((member) => isInQuorum(member) !== false);
+  const isOneSet = new Set(members.map(({ name }) => removeOrdinal(name))).size === 1;
+  if (size === 0 || exiting === undefined || exiting.isSurplus || mayVote || !isOneSet) return [];
+  const names = listNames(added);
+  return [
+    createDiagnosedProblem({
+      code: 'scaled-beyond-voters',
+      certainty: 'suspected',
+      members: names,
+      headline: `replicas is ${members.length}, but the member list does not include ${joinWithAnd(names)}`,
+      summary: `The StatefulSet was scaled to more replicas than the servers' member list has, and the server in ${exiting.name} exits.`,
+      cause: "kubectl scale does not change the servers' member list.",
+      ...adviseScaling('scaled-beyond-voters', exiting.name, size, context),
+      evidence: [...new Set(lists.map((list) => `voters: ${formatVoters(list)}`))],
+    }),
+  ];
+}
+
+function adviseScaling(
+  code: 'scaled-below-voters' | 'scaled-beyond-voters',
+  pod: string,
+  replicas: number,
+  { namespace, owner }: AnalysisContext,
+): Pick<DiagnosedProblem, 'remedy' | 'commands'> {
+  const remedy = `${formatRemedy(code, { SIZE: String(replicas) })} See ${RESIZE_GUIDE}.`;
+  if (owner?.kind === 'operator')
+    return {
+      remedy: `${remedy} Set the replicas in ${owner.name}, because its operator would undo a change to the StatefulSet.`,
+    };
+  if (owner?.kind === 'gitops')
+    return {
+      remedy: `${remedy} Set the replicas in Git and let ${owner.name} apply them, because it would undo a change to the StatefulSet.`,
+    };
+  const target = `statefulset/${removeOrdinal(pod)}`;
+  const flag = namespace ? ` -n ${quoteShellArgument(namespace)}` : '';
+  return {
+    remedy,
+    commands: [`kubectl scale ${quoteShellArgument(target)} --replicas=${replicas}${flag}`],
+  };
+}
+
+function removeOrdinal(pod: string): string {
+  return pod.replace(/-\d+$/, '');
+}

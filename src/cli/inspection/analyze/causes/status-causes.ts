@@ -1,0 +1,171 @@
+/** Finds the causes that the servers' own status shows, and that their sockets cannot show. */
+
+import { formatRemedy } from '../../../../model/cause-remedies.ts';
+import { formatFindingRemedy } from '../../../../model/finding-remedies.ts';
+import {
+  areRivalWriters,
+  findRivalWriters,
+  readWriterClaim,
+  type WriterClaim,
+} from '../../../../quorum/local/rival-writers.ts';
+import { joinWithAnd } from '../../../../util/terminal.ts';
+import {
+  type AnalysisContext,
+  type CauseContext,
+  createDiagnosedProblem,
+  type EvaluatedMember,
+  isLeader,
+} from '../evaluate-member.ts';
+import { mayDiscardWrites } from '../ranking.ts';
+import type { DiagnosedProblem } from '../schema.ts';
+
+/**
+ * Reports servers that should hold the same data, but each accept writes. The remedy does not choose
+ * a side, because no server knows which writes the clients need.
+ */
+export function findSeveralWriters({ members }: AnalysisContext): DiagnosedProblem[] {
+  const writers = findRivalWriters(members, getWriterClaim);
+  const primaries = writers.filter(({ server, probe }) => server?.replication ?? probe?.dataServer);
+  const standalones = writers.filter(({ server }) => server?.role === 'standalone');
+  return [
+    ...findSeveralPrimaries(primaries, members),
+    ...findSeveralStandalones(standalones, members),
+  ].slice(0, 1);
+}
+
+/** The sidecar speaks for a server that `diagnose` cannot log in to, and for one that is declared to run alone. */
+function getWriterClaim({ server, probe }: EvaluatedMember): WriterClaim {
+  const isUnread = server === null || server.replication?.role === 'unknown';
+  return isUnread || probe?.quorum.size === 1 ? (probe ?? {}) : readWriterClaim(server);
+}
+
+function findSeveralPrimaries(
+  rivals: readonly EvaluatedMember[],
+  members: readonly EvaluatedMember[],
+): DiagnosedProblem[] {
+  const [claim] = rivals.map(getWriterClaim);
+  if (claim === undefined) return [];
+  const writers = rivals.filter((member) => areRivalWriters(claim, getWriterClaim(member)));
+  const group = claim.primaryOf === undefined ? '' : ` of ${claim.primaryOf}`;
+  const names = writers.map((member) => member.name);
+  const withoutReplica = writers
+    .filter(
+      ({ server, probe }) => server?.replication?.problem || probe?.dataServer?.isSynced === false,
+    )
+    .map((member) => member.name);
+  // The voters demote a returned primary within seconds, unless they have lost each other.
+  // A sidecar reports two writers only after it has waited for that.
+  const mayBeFailover = members.every(
+    ({ server, sidecarFindings = [] }) =>
+      server?.state !== 'not-serving' &&
+      sidecarFindings.every(({ code }) => code !== 'multiple-writers'),
+  );
+  const likelyStray =
+    withoutReplica.length === 0 || withoutReplica.length === names.length
+      ? ''
+      : ` No replica follows ${joinWithAnd(withoutReplica)}, so that is probably the side to give up.`;
+  return [
+    createDiagnosedProblem({
+      code: 'split-brain',
+      certainty: mayBeFailover ? 'suspected' : 'confirmed',
+      members: names,
+      headline: `${mayBeFailover ? 'Possible split' : 'Split'} brain: ${joinWithAnd(names)} each accept writes as the primary${group}; back up each one before you restart or demote it`,
+      summary: `${joinWithAnd(names)} each report the role of the primary, so their data diverges with every write.${likelyStray}`,
+      cause: mayBeFailover
+        ? 'A failover leaves two primaries for some seconds. If this lasts, a server has started as a primary of its own.'
+        : 'A server has started as a primary of its own, for example because it could not find the others.',
+      remedy: `${mayBeFailover ? 'Run diagnose again after 30 s. If the result is the same, continue. ' : ''}Stop all clients and back up the data of each primary. Restart no pod and reconnect no voter before that, because a demoted primary discards its data. Then choose the primary to keep, make the others its replicas, and point every voter at it. Restore the other writes from the backups.`,
+      evidence: members.flatMap(describeReplication),
+    }),
+  ];
+}
+
+function describeReplication({ name, server, probe }: EvaluatedMember): string[] {
+  const { role = probe?.dataServer?.role ?? 'unknown', problem } = server?.replication ?? {};
+  if (role === 'unknown') return [];
+  const voter = server?.reason ? `; its voter reports that ${server.reason}` : '';
+  return [`${name}: the data server is a ${role}${problem ? ` and ${problem}` : ''}${voter}`];
+}
+
+/** If a leader has a quorum, the voter lists and the logs show which member has left its ensemble. */
+function findSeveralStandalones(
+  writers: readonly EvaluatedMember[],
+  members: readonly EvaluatedMember[],
+): DiagnosedProblem[] {
+  const names = writers.map(({ name }) => name);
+  if (names.length < 2 || members.some(isLeader)) return [];
+  return [
+    createDiagnosedProblem({
+      code: 'split-brain',
+      members: names,
+      headline: `Split brain: ${joinWithAnd(names)} each run standalone and accept writes; back up each one before you join them`,
+      summary: `${joinWithAnd(names)} do not replicate, so their data diverges with every write.`,
+      cause: 'The configuration of these servers lists no other members.',
+      remedy:
+        'Stop all clients and back up the data of each server. Do not correct the member list before that, because an election keeps the writes of only one server. Then choose the server whose data you keep, and follow quorum-probe explain split-brain.',
+      evidence: names.map((name) => `${name}: the server reports that it runs standalone`),
+    }),
+  ];
+}
+
+/** Reports one of several members that runs standalone. Its log shows that only until the lines of its start are gone. */
+export function findLoneWriter({ members, podCauses }: CauseContext): DiagnosedProblem[] {
+  const names = members
+    .filter((member) => member.server?.role === 'standalone' && getWriterClaim(member).primary)
+    .map(({ name }) => name);
+  if (names.length === 0 || members.length === 1 || podCauses.some(mayDiscardWrites)) return [];
+  return [
+    createDiagnosedProblem({
+      code: 'accepts-writes-alone',
+      members: names,
+      headline: `the server in ${joinWithAnd(names)} accepts writes alone; back it up before it joins the others`,
+      summary: `The server in ${joinWithAnd(names)} runs standalone, although it should be one of ${members.length} members.`,
+      cause: "The server's configuration lists no other member.",
+      remedy: formatFindingRemedy('accepts-writes-alone'),
+      evidence: names.map((name) => `${name}: the server reports that it runs standalone`),
+    }),
+  ];
+}
+
+/** Reports servers that hold no data and know no voter, because nobody has added them to a cluster. */
+export function findUnassignedServers({ members }: AnalysisContext): DiagnosedProblem[] {
+  const answering = members.filter(
+    ({ server }) => (server?.replication?.role ?? 'unknown') !== 'unknown',
+  );
+  const unassigned = answering.filter(
+    ({ server }) =>
+      server?.replication?.role === 'unassigned' &&
+      server.state === 'not-serving' &&
+      server.members === null,
+  );
+  if (unassigned.length === 0) return [];
+  const names = unassigned.map(({ name }) => name);
+  const evidence = unassigned.map(({ name, server }) => `${name}: ${server?.reason}`);
+  if (unassigned.length < answering.length) {
+    return [
+      createDiagnosedProblem({
+        code: 'member-not-added',
+        members: names,
+        headline: `${joinWithAnd(names)} ${names.length === 1 ? 'belongs' : 'belong'} to no cluster`,
+        summary: `The server in ${joinWithAnd(names)} owns no hash slot and knows no node that owns one, unlike the other servers.`,
+        cause: 'The pod is new, or it has lost the file that stores its identity.',
+        remedy: formatRemedy('member-not-added'),
+        evidence,
+      }),
+    ];
+  }
+  return [
+    createDiagnosedProblem({
+      code: 'cluster-not-created',
+      // A server that could not be read may belong to a cluster.
+      certainty: answering.length === members.length ? 'confirmed' : 'suspected',
+      members: names,
+      headline: 'the cluster has not been created: no server owns a hash slot',
+      summary: `The servers in ${joinWithAnd(names)} own no hash slot and know no node that owns one.`,
+      cause:
+        'The command or Job that creates the cluster has not succeeded, or every pod has lost its volume.',
+      remedy: formatRemedy('cluster-not-created'),
+      evidence,
+    }),
+  ];
+}
