@@ -5,7 +5,7 @@
 import type { MeshTestResult, QueryResults } from '../model/evidence.ts';
 import type { Report } from '../model/report.ts';
 import { MAX_ELECTION_MS } from '../quorum/stop/stop-facts.ts';
-import { type ElectionPortCheck, MIN_TEST_INTERVAL_MS } from './election-check.ts';
+import { type ElectionPortCheck, MIN_TEST_INTERVAL_MS } from './stop/election-check.ts';
 
 /** The servers log every test, so working paths are tested rarely. */
 const WORKING_INTERVAL_MS = 300_000;

@@ -1,18 +1,12 @@
 import type { queryPeers } from '../collectors/peers.ts';
 import { NO_QUERY_RESULTS, type QueryResults } from '../model/evidence.ts';
 import { rememberLeaderMembers } from '../quorum/members/leader-members.ts';
-import { type ElectionPortCheck, MIN_TEST_INTERVAL_MS } from './election-check.ts';
 import {
   createEnvoyPoller,
   type EnvoyPollerDependencies,
   type EnvoyQueries,
 } from './envoy-poller.ts';
 import { expireQueryResults } from './expire-results.ts';
-import {
-  createLeaderPortTest,
-  type LeaderPortTest,
-  type LeaderPortTestDependencies,
-} from './leader-port-test.ts';
 import { createMeshTestPoller, type MeshTestDependencies } from './mesh-test-poller.ts';
 import {
   choosePeerPollIntervalMs,
@@ -21,6 +15,12 @@ import {
   pollPeers,
 } from './peer-poller.ts';
 import { createServerPoller, type ServerPollerDependencies } from './server-poller.ts';
+import { type ElectionPortCheck, MIN_TEST_INTERVAL_MS } from './stop/election-check.ts';
+import {
+  createLeaderPortTest,
+  type LeaderPortTest,
+  type LeaderPortTestDependencies,
+} from './stop/leader-port-test.ts';
 
 const RETRY_AFTER_FAULT_MS = 5_000;
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { mock, test } from 'node:test';
-import { createElectionPortCheck } from '../../src/agent/election-check.ts';
 import { createMeshTestPoller } from '../../src/agent/mesh-test-poller.ts';
+import { createElectionPortCheck } from '../../src/agent/stop/election-check.ts';
 import type { PortState } from '../../src/collectors/port-test.ts';
 import {
   type EnvoyResponse,

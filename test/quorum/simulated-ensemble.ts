@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { collectStopEvidence } from '../../src/agent/stop-evidence.ts';
+import { collectStopEvidence } from '../../src/agent/stop/stop-evidence.ts';
 import { parsePeerReportResponse } from '../../src/collectors/peer-report.ts';
 import { NO_QUERY_RESULTS, type PeerResponse } from '../../src/model/evidence.ts';
 import { getQuorumPort, type Profile } from '../../src/model/profile.ts';

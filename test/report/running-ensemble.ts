@@ -1,7 +1,7 @@
 /** Runs three sidecars' evaluations side by side. They read each other's reports in the format of the wire. */
 
 import assert from 'node:assert/strict';
-import { collectStopEvidence } from '../../src/agent/stop-evidence.ts';
+import { collectStopEvidence } from '../../src/agent/stop/stop-evidence.ts';
 import { parsePeerReportResponse } from '../../src/collectors/peer-report.ts';
 import { serializePeerView } from '../../src/http/peer-view.ts';
 import {

@@ -1,12 +1,13 @@
 // The functions in this file load the clients that query the local server, the Envoy proxy and the
 // other members' sidecars. Each returns null unless `--ask` enables that query. Large clients
 // are imported dynamically, so that they take no memory if they are unused.
+
+import type { EnvoyQueries } from '../../agent/envoy-poller.ts';
 import {
   createElectionPortCheck,
   type ElectionCheckDependencies,
   type ElectionPortCheck,
-} from '../../agent/election-check.ts';
-import type { EnvoyQueries } from '../../agent/envoy-poller.ts';
+} from '../../agent/stop/election-check.ts';
 import type { HttpClientConfig } from '../../collectors/client-connection.ts';
 import type * as Peers from '../../collectors/peers.ts';
 import { probePort } from '../../collectors/port-test.ts';

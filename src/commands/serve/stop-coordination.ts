@@ -1,8 +1,8 @@
 /** Sets up the answers to `/stop-allowed`, and the test connections on which they rest. */
 import { setTimeout as delay } from 'node:timers/promises';
-import type { LeaderPortTest } from '../../agent/leader-port-test.ts';
 import type { Agent } from '../../agent/loop.ts';
-import { createPreStopCoordinator } from '../../agent/stop-requests.ts';
+import type { LeaderPortTest } from '../../agent/stop/leader-port-test.ts';
+import { createPreStopCoordinator } from '../../agent/stop/stop-requests.ts';
 import { isServerStatusQueryEnabled } from '../../config/settings.ts';
 import type { StopRequestHandler } from '../../http/stop-allowed.ts';
 import { getQuorumPort } from '../../model/profile.ts';

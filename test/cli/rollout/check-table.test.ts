@@ -1,7 +1,7 @@
 // This file pins which checks a stop gets, so that none can disappear unnoticed.
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { createStopDecider } from '../../../src/agent/stop-decider.ts';
+import { createStopDecider } from '../../../src/agent/stop/stop-decider.ts';
 import { createRolloutClusterClient } from '../../../src/cli/rollout/cluster.ts';
 import { readRolloutArguments } from '../../../src/commands/rollout/arguments.ts';
 import { NO_QUERY_RESULTS } from '../../../src/model/evidence.ts';

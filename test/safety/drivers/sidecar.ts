@@ -1,9 +1,9 @@
 /** Assembles the real evaluator, pollers and stop coordinator as `serve` does, without its I/O. */
 
 import { listObservers, listOtherMembers } from '../../../src/agent/current-members.ts';
-import { createElectionPortCheck } from '../../../src/agent/election-check.ts';
 import { pollPeers } from '../../../src/agent/peer-poller.ts';
-import { createPreStopCoordinator } from '../../../src/agent/stop-requests.ts';
+import { createElectionPortCheck } from '../../../src/agent/stop/election-check.ts';
+import { createPreStopCoordinator } from '../../../src/agent/stop/stop-requests.ts';
 import { parsePeerReportResponse } from '../../../src/collectors/peer-report.ts';
 import type { PeerTarget } from '../../../src/collectors/peers.ts';
 import { parseMembersFile } from '../../../src/collectors/zookeeper/parse-members-file.ts';

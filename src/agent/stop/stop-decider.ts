@@ -1,19 +1,19 @@
 /** Collects the sidecar's evidence about the ensemble, and decides from it whether the server may stop. */
-import { getStopRequirements } from '../collectors/server/stop-requirements.ts';
-import { MAX_READING_AGE_MS } from '../model/data-readings.ts';
-import type { QueryResults } from '../model/evidence.ts';
-import { getQuorumPort, type Profile } from '../model/profile.ts';
-import type { Report } from '../model/report.ts';
-import type { StopCheck } from '../model/stop-checks.ts';
-import { computeClusterQuorumState } from '../quorum/ensemble/quorum-model.ts';
-import { buildEnsembleView } from '../quorum/ensemble/view.ts';
-import { type DataPresence, detectClientData } from '../quorum/stop/client-data.ts';
+import { getStopRequirements } from '../../collectors/server/stop-requirements.ts';
+import { MAX_READING_AGE_MS } from '../../model/data-readings.ts';
+import type { QueryResults } from '../../model/evidence.ts';
+import { getQuorumPort, type Profile } from '../../model/profile.ts';
+import type { Report } from '../../model/report.ts';
+import type { StopCheck } from '../../model/stop-checks.ts';
+import { computeClusterQuorumState } from '../../quorum/ensemble/quorum-model.ts';
+import { buildEnsembleView } from '../../quorum/ensemble/view.ts';
+import { type DataPresence, detectClientData } from '../../quorum/stop/client-data.ts';
 import {
   decideIfServerMayStop,
   holdToObserve,
   type StopDecision,
-} from '../quorum/stop/hold-policy.ts';
-import { SETTLE_MS } from '../quorum/stop/stop-facts.ts';
+} from '../../quorum/stop/hold-policy.ts';
+import { SETTLE_MS } from '../../quorum/stop/stop-facts.ts';
 import type { ElectionPortCheck } from './election-check.ts';
 import {
   trackNewVoters,

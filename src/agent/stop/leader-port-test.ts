@@ -4,8 +4,8 @@
  * while a stop is being considered. A leader asks its followers for the test through its report.
  */
 import { isDeepStrictEqual } from 'node:util';
-import type { LeaderPortTestState, MemberReport, QueryableMember } from '../model/evidence.ts';
-import { SETTLE_MS } from '../quorum/stop/stop-facts.ts';
+import type { LeaderPortTestState, MemberReport, QueryableMember } from '../../model/evidence.ts';
+import { SETTLE_MS } from '../../quorum/stop/stop-facts.ts';
 import {
   chooseHoldMs,
   type ElectionCheckDependencies,

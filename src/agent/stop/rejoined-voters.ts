@@ -1,6 +1,6 @@
-import type { QueryResults } from '../model/evidence.ts';
-import type { Report } from '../model/report.ts';
-import { MEMORY_MS, SETTLE_MS } from '../quorum/stop/stop-facts.ts';
+import type { QueryResults } from '../../model/evidence.ts';
+import type { Report } from '../../model/report.ts';
+import { MEMORY_MS, SETTLE_MS } from '../../quorum/stop/stop-facts.ts';
 
 interface TrackerDependencies {
   readonly onReport: (listener: (report: Report) => void) => unknown;

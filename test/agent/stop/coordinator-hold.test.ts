@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { collectStopEvidence } from '../../src/agent/stop-evidence.ts';
-import { NO_QUERY_RESULTS } from '../../src/model/evidence.ts';
-import { nifi } from '../../src/profiles/nifi.ts';
-import { computeClusterQuorumState } from '../../src/quorum/ensemble/quorum-model.ts';
-import { buildEnsembleView } from '../../src/quorum/ensemble/view.ts';
-import { listCodes } from '../quorum/scans.ts';
-import { scanCoordinatorAndNode } from '../report/coordinator-scans.ts';
+import { collectStopEvidence } from '../../../src/agent/stop/stop-evidence.ts';
+import { NO_QUERY_RESULTS } from '../../../src/model/evidence.ts';
+import { nifi } from '../../../src/profiles/nifi.ts';
+import { computeClusterQuorumState } from '../../../src/quorum/ensemble/quorum-model.ts';
+import { buildEnsembleView } from '../../../src/quorum/ensemble/view.ts';
+import { listCodes } from '../../quorum/scans.ts';
+import { scanCoordinatorAndNode } from '../../report/coordinator-scans.ts';
 
 /** Returns why the node must not stop, one minute after its sidecar has started. */
 function findStopRisk(lastHeartbeatSecond: number): string | null {

@@ -1,22 +1,22 @@
 import assert from 'node:assert/strict';
 import { mock, test } from 'node:test';
-import { createElectionPortCheck } from '../../src/agent/election-check.ts';
-import { createPreStopCoordinator } from '../../src/agent/stop-requests.ts';
-import type { PortState } from '../../src/collectors/port-test.ts';
+import { createElectionPortCheck } from '../../../src/agent/stop/election-check.ts';
+import { createPreStopCoordinator } from '../../../src/agent/stop/stop-requests.ts';
+import type { PortState } from '../../../src/collectors/port-test.ts';
 import {
   type EnvoyPortConfig,
   type EnvoyResponse,
   NO_QUERY_RESULTS,
   type PeerResponse,
   type QueryResults,
-} from '../../src/model/evidence.ts';
-import type { Report } from '../../src/model/report.ts';
-import type { StopAnswer } from '../../src/model/stop-checks.ts';
-import { toCheckResult } from '../../src/model/stop-checks.ts';
-import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import { toMemberReport } from '../../src/quorum/ensemble/view.ts';
-import { createLeaderReport } from '../http/sample-report.ts';
-import { describeProxy } from './sample-proxy.ts';
+} from '../../../src/model/evidence.ts';
+import type { Report } from '../../../src/model/report.ts';
+import type { StopAnswer } from '../../../src/model/stop-checks.ts';
+import { toCheckResult } from '../../../src/model/stop-checks.ts';
+import { zookeeper } from '../../../src/profiles/zookeeper.ts';
+import { toMemberReport } from '../../../src/quorum/ensemble/view.ts';
+import { createLeaderReport } from '../../http/sample-report.ts';
+import { describeProxy } from '../sample-proxy.ts';
 
 const OTHERS = ['zk-0', 'zk-2'];
 
