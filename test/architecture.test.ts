@@ -10,7 +10,9 @@ const SOURCES = join(import.meta.dirname, '../src');
  * only what stands above it.
  */
 const MAY_IMPORT = new Map<string, readonly string[]>([
-  ['model', []],
+  ['util/pure', []],
+  ['problems', ['util/pure']],
+  ['model', ['util/pure', 'problems']],
   ['util', []],
   ['profiles', ['model']],
   ['config', ['model', 'util', 'profiles']],
@@ -111,6 +113,8 @@ const INSPECTION_ORDER = [
 
 /** What is imported from outside by the parts that only compute. */
 const PURE = new Map<string, readonly string[]>([
+  ['util/pure', []],
+  ['problems', []],
   ['model', ['zod']],
   ['profiles', []],
   ['links', []],
@@ -166,9 +170,9 @@ function importsIn(path: string, text: string): Import[] {
   });
 }
 
-/** Returns the top-level folder or file. Each folder in `cli` is a part of its own. */
+/** Returns the top-level folder or file. `util/pure` and each folder in `cli` are parts of their own. */
 function partOf(path: string): string {
-  return /^(?:cli\/)?[^/]+/.exec(path)?.[0] ?? '';
+  return /^(?:cli\/|util\/(?=pure\/))?[^/]+/.exec(path)?.[0] ?? '';
 }
 
 /** Returns the folder or file directly below the part, such as `local` for `quorum/local/a.ts`. */
@@ -200,12 +204,18 @@ test('the import table covers every source folder and is ordered by layer', () =
   }
 });
 
+/** A part that may import the model may also import what the model is built on. */
+function mayImport(part: string, other: string): boolean {
+  const allowed = MAY_IMPORT.get(part) ?? [];
+  return allowed.includes(other) || (allowed.includes('model') && mayImport('model', other));
+}
+
 test('imports go one way', () => {
   const against = sources.flatMap(({ path, part, imports }) =>
     imports
       .filter(({ from, isPackage }) => {
         const other = partOf(from);
-        return !isPackage && other !== part && MAY_IMPORT.get(part)?.includes(other) !== true;
+        return !isPackage && other !== part && !mayImport(part, other);
       })
       .map(({ from }) => `${path} imports ${from}`),
   );

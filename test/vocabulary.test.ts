@@ -64,6 +64,7 @@ const ALLOWED = new Map<string, Allowed>([
   ['model/link.ts', MESH],
   ['config/', CONTRACT],
   ['model/', CONTRACT],
+  ['problems/', CONTRACT],
   ['agent/', ASKED],
   ['http/metrics/collectors.ts', ASKED],
   ['http/page/sections/quorum.ts', ASKED],

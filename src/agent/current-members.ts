@@ -1,4 +1,3 @@
-import { memoizeLast } from '../model/collections.ts';
 import { NO_QUERY_RESULTS, type QueryableMember } from '../model/evidence.ts';
 import { findLeaderMembers } from '../quorum/members/leader-members.ts';
 import {
@@ -10,6 +9,7 @@ import {
   isServerListedAlone,
   preferServerReportedMembers,
 } from '../quorum/members/server-voters.ts';
+import { memoizeLast } from '../util/pure/collections.ts';
 import type { PodEnvironmentSnapshot } from './loop.ts';
 
 export type MemberContext = Pick<

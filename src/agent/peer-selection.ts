@@ -1,5 +1,5 @@
 import type { QueryableMember } from '../model/evidence.ts';
-import { hashText } from '../model/hash.ts';
+import { hashText } from '../util/pure/hash.ts';
 
 /**
  * The sidecar polls all of its peers up to this number. Each report lists all members, so the memory

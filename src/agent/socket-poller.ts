@@ -1,7 +1,5 @@
 import { MESH_DETECTION_PORTS, MESH_REDIRECT_PORTS } from '../links/mesh.ts';
 import type { ScanReason } from '../model/agent-view.ts';
-import { hasIntervalPassed } from '../model/aligned-timers.ts';
-import { getErrorMessage } from '../model/errors.ts';
 import type { NonSocketHealthInputs, Observation } from '../model/observation.ts';
 import type { Profile } from '../model/profile.ts';
 import type { KernelTcpCounters, ScanReport } from '../model/report.ts';
@@ -26,6 +24,8 @@ import {
   type WatchedPorts,
 } from '../sockets/table.ts';
 import type { CpuMeter } from '../sockets/timing.ts';
+import { hasIntervalPassed } from '../util/pure/aligned-timers.ts';
+import { getErrorMessage } from '../util/pure/errors.ts';
 import { createHealthInputChangeDetector, MANY_CONNECTIONS } from './change-detector.ts';
 import type { SidecarConnectionCounts } from './outbound-connections.ts';
 import type { MetricCounterRecorder } from './totals.ts';

@@ -5,10 +5,10 @@ import {
   type SidecarCounters,
   toVerdictChangeKey,
 } from '../model/agent-view.ts';
-import { createZeroCounts } from '../model/collections.ts';
 import type { Profile } from '../model/profile.ts';
 import type { Verdict } from '../model/report.ts';
 import type { Address } from '../model/socket.ts';
+import { createZeroCounts } from '../util/pure/collections.ts';
 
 /**
  * The maximum number of addresses for which the mesh proxy's failed connection attempts are

@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto';
-import { getErrorMessage } from '../model/errors.ts';
 import type { Certificate } from '../model/report.ts';
+import { getErrorMessage } from '../util/pure/errors.ts';
 import { MAX_CONFIG_BYTES, readRegularFile } from '../util/regular-file.ts';
 import { type TextFileReader, watchFiles } from './file-watcher.ts';
 

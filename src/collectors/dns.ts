@@ -1,7 +1,5 @@
 import { Resolver, lookup as systemLookup } from 'node:dns/promises';
 import { toCanonicalAddress } from '../config/hosts.ts';
-import { hasIntervalPassed } from '../model/aligned-timers.ts';
-import { getErrorCode, getErrorMessage } from '../model/errors.ts';
 import {
   type DnsAnswer,
   type DnsAnswers,
@@ -12,6 +10,8 @@ import {
   toSiblingPodName,
 } from '../model/names.ts';
 import type { Address } from '../model/socket.ts';
+import { hasIntervalPassed } from '../util/pure/aligned-timers.ts';
+import { getErrorCode, getErrorMessage } from '../util/pure/errors.ts';
 import { MAX_CONFIG_BYTES, readRegularFile } from '../util/regular-file.ts';
 
 const IDLE_INTERVAL_MS = 30_000;

@@ -1,5 +1,5 @@
 import { stat } from 'node:fs/promises';
-import { getErrorMessage } from '../model/errors.ts';
+import { getErrorMessage } from '../util/pure/errors.ts';
 import { readRegularFile } from '../util/regular-file.ts';
 
 /** Reads a regular file up to a size limit. Rejects with a message that names the file. */

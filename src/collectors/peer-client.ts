@@ -1,6 +1,6 @@
 import { isInlineClientConfig, readClientConfig } from '../config/web-config.ts';
-import { getErrorMessage } from '../model/errors.ts';
 import type { InlineOrFileSecret } from '../model/web-config.ts';
+import { getErrorMessage } from '../util/pure/errors.ts';
 import { readRegularFile } from '../util/regular-file.ts';
 import type { HttpClientConfig } from './client-connection.ts';
 import { type TextFileReader, watchFiles } from './file-watcher.ts';

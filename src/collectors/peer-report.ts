@@ -1,10 +1,8 @@
 /** Parses the report of another member's sidecar, which is untrusted input. */
 
 import type { MemberReport, PeerResponse, PossiblyIncompleteList } from '../model/evidence.ts';
-import { getField, getList } from '../model/json-fields.ts';
 import { LINK_STATES, MESH_KINDS } from '../model/link.ts';
 import { type SharedQuorumValues, selectSharedQuorumFields } from '../model/member-report.ts';
-import { OUTAGE_REASONS } from '../model/outage-reasons.ts';
 import { PRIMARY_STATES, REPLICATION_ROLES, type WatchedPrimary } from '../model/server-status.ts';
 import { CHECK_RESULTS } from '../model/stop-checks.ts';
 import {
@@ -22,6 +20,8 @@ import {
   VOTE_EVIDENCE,
 } from '../model/vocabulary.ts';
 import type { NamedVoterWeight } from '../model/vote-weights.ts';
+import { OUTAGE_REASONS } from '../problems/outage-reasons.ts';
+import { getField, getList } from '../util/pure/json-fields.ts';
 import { parseBoundedJson } from './bounded.ts';
 import { extractHost } from './server/hosts.ts';
 

@@ -1,8 +1,8 @@
 /** Reads and validates the certificates, keys and passwords that a configuration file references. */
 
 import { createPrivateKey, X509Certificate } from 'node:crypto';
-import { getErrorCode } from '../model/errors.ts';
 import type { InlineOrFileSecret } from '../model/web-config.ts';
+import { getErrorCode } from '../util/pure/errors.ts';
 import { MAX_CONFIG_BYTES } from '../util/regular-file.ts';
 import type { TextFileReader } from './file-watcher.ts';
 

@@ -3,7 +3,7 @@ import { constants, hostname } from 'node:os';
 import type { Writable } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isatty } from 'node:tty';
-import { getErrorMessage } from '../model/errors.ts';
+import { getErrorMessage } from '../util/pure/errors.ts';
 import { readConfigFileOrPipe } from '../util/regular-file.ts';
 import { sanitizeLine } from '../util/terminal.ts';
 import { dispatchCommand } from './dispatch.ts';

@@ -1,6 +1,6 @@
-import { getErrorCode } from '../model/errors.ts';
 import type { Profile } from '../model/profile.ts';
 import { DEFAULT_PROFILE } from '../profiles/index.ts';
+import { getErrorCode } from '../util/pure/errors.ts';
 import { COMPLETION_SHELLS, JSON_SCHEMA_NAMES, type SchemaName, type Shell } from './commands.ts';
 import {
   COMMANDS,

@@ -1,7 +1,7 @@
 import { MESH_KINDS, type MeshKind } from '../model/link.ts';
-import { ROLLOUT_RISKS } from '../model/rollout-risks.ts';
 import type { SocketSourceName, StatusQueryTarget } from '../model/settings.ts';
 import { POD_MANAGEMENT_POLICIES } from '../model/settings.ts';
+import { ROLLOUT_RISKS } from '../problems/rollout-risks.ts';
 import { DEFAULT_PROFILE } from '../profiles/index.ts';
 import {
   normalizeHostName,

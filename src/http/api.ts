@@ -1,10 +1,10 @@
 import { readFile } from 'node:fs/promises';
 import { Router } from 'express';
 import type { SidecarStateReader } from '../model/agent-view.ts';
-import { memoizeLast } from '../model/collections.ts';
 import type { EnsembleStatusDocument } from '../model/ensemble.ts';
 import type { Report } from '../model/report.ts';
 import type { Transition } from '../model/transition.ts';
+import { memoizeLast } from '../util/pure/collections.ts';
 import { createEventStreams } from './event-streams.ts';
 import { serializePeerView } from './peer-view.ts';
 

@@ -1,13 +1,13 @@
 import type { Request, RequestHandler, Response } from 'express';
 import type { SidecarStateReader } from '../model/agent-view.ts';
+import { describeReadiness } from '../model/readiness.ts';
+import { type Check, isCheckNotApplicable, type Report } from '../model/report.ts';
+import type { TcpState } from '../model/socket.ts';
 import {
   formatPrimaryFinding,
   groupFindingsByCause,
   SYMPTOMS_HEADING,
-} from '../model/finding-groups.ts';
-import { describeReadiness } from '../model/readiness.ts';
-import { type Check, isCheckNotApplicable, type Report } from '../model/report.ts';
-import type { TcpState } from '../model/socket.ts';
+} from '../problems/finding-groups.ts';
 import { replaceControlCharacters } from '../util/terminal.ts';
 
 /** Responses echo the values of `?exclude`, so their length and number are limited. */

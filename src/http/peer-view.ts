@@ -1,6 +1,6 @@
-import { memoizeLast } from '../model/collections.ts';
 import { SHARED_QUORUM_FIELDS } from '../model/member-report.ts';
 import type { Report } from '../model/report.ts';
+import { memoizeLast } from '../util/pure/collections.ts';
 
 /** Returns the part of a report that other members' sidecars read, as one line of JSON. */
 export const serializePeerView = memoizeLast(

@@ -1,6 +1,4 @@
-import { groupBy } from '../model/collections.ts';
 import type { Link, PeerConnectionsToProxy } from '../model/link.ts';
-import { AMBIENT_TUNNEL_PORT } from '../model/mesh-advice.ts';
 import {
   type Address,
   type Endpoint,
@@ -10,6 +8,8 @@ import {
   isMeshProxySourceAddress,
   type Socket,
 } from '../model/socket.ts';
+import { AMBIENT_TUNNEL_PORT } from '../problems/mesh-advice.ts';
+import { groupBy } from '../util/pure/collections.ts';
 import { MESH_INBOUND_REDIRECT_PORTS, MESH_OUTBOUND_REDIRECT_PORTS } from './mesh.ts';
 import type { SocketOwningProcess, SocketTableWithMesh } from './owners.ts';
 import {

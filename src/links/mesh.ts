@@ -1,4 +1,3 @@
-import { groupBy } from '../model/collections.ts';
 import type { EnvoyResponse } from '../model/evidence.ts';
 import type { Mesh, MeshInboundMode, MeshKind } from '../model/link.ts';
 import type { Profile } from '../model/profile.ts';
@@ -12,6 +11,7 @@ import {
   type Socket,
   type SocketTable,
 } from '../model/socket.ts';
+import { groupBy } from '../util/pure/collections.ts';
 
 const ISTIO_INBOUND = 15006;
 /** The ports on which mesh proxies accept redirected connections from other pods. */

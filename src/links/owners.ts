@@ -1,4 +1,3 @@
-import { groupBy } from '../model/collections.ts';
 import type { Mesh, ServerSocketOwner } from '../model/link.ts';
 import {
   type Address,
@@ -8,6 +7,7 @@ import {
   isMeshProxySourceAddress,
   type Socket,
 } from '../model/socket.ts';
+import { groupBy } from '../util/pure/collections.ts';
 import {
   isBoundToNonPodAddress,
   MESH_INBOUND_REDIRECT_PORTS,

@@ -1,4 +1,3 @@
-import { findMostFrequent } from '../model/collections.ts';
 import type { Link, Listener, ListenerBindScope, Mesh, ServerSockets } from '../model/link.ts';
 import {
   getObserverRelayPort,
@@ -20,6 +19,7 @@ import {
   usesPort,
 } from '../model/socket.ts';
 import { listTestedPorts, TEST_PAYLOAD } from '../model/test-connection.ts';
+import { findMostFrequent } from '../util/pure/collections.ts';
 import {
   findInboundPeerConnections,
   findOutboundPeerConnections,

@@ -1,5 +1,5 @@
 import type * as z from 'zod';
-import { formatDuration } from './duration.ts';
+import { formatDuration } from '../util/pure/duration.ts';
 import type { ensembleDocumentSchema } from './ensemble-schema.ts';
 import type { MemberReport } from './evidence.ts';
 import type { Report } from './report.ts';

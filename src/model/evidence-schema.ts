@@ -1,6 +1,6 @@
 import * as z from 'zod';
+import { OUTAGE_REASONS } from '../problems/outage-reasons.ts';
 import { LINK_STATES, MESH_KINDS } from './link.ts';
-import { OUTAGE_REASONS } from './outage-reasons.ts';
 import { PRIMARY_STATES, REPLICATION_ROLES } from './server-status.ts';
 import { CHECK_RESULTS } from './stop-checks.ts';
 import {

@@ -1,4 +1,4 @@
-import { groupBy } from './collections.ts';
+import { groupBy } from '../util/pure/collections.ts';
 
 /** Returns a member's short name for messages and diagrams. */
 export type NameShortener = (name: string) => string;

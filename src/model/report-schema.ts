@@ -1,12 +1,12 @@
 import * as z from 'zod';
+import { FINDING_CODES } from '../problems/findings.ts';
+import { OUTAGE_REASONS } from '../problems/outage-reasons.ts';
+import { SEVERITIES } from '../problems/severity.ts';
 import { ADDED_LATER, convertToJsonSchema } from './added-fields.ts';
 import { ensembleReportSchema } from './ensemble-schema.ts';
 import { PEER_RESPONSE_KINDS } from './evidence.ts';
-import { FINDING_CODES } from './findings.ts';
 import { LINK_STATES, MESH_INBOUND_MODES, MESH_KINDS } from './link.ts';
-import { OUTAGE_REASONS } from './outage-reasons.ts';
 import { PRIMARY_STATES, REPLICATION_ROLES, SERVER_ROLES, SERVER_STATES } from './server-status.ts';
-import { SEVERITIES } from './severity.ts';
 import { CHECK_RESULTS } from './stop-checks.ts';
 import {
   CHECK_STATUSES,

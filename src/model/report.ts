@@ -8,7 +8,7 @@ export type Check = Report['checks'][number];
 export type CheckStatus = Check['status'];
 export type Finding = Report['findings'][number];
 export type ShutdownRequestStatus = Report['stopping'];
-export type { Severity } from './severity.ts';
+export type { Severity } from '../problems/severity.ts';
 export type {
   MemberRole,
   PeerReachabilityState,

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { REFUSAL_CODES } from '../problems/write-effects.ts';
 import {
   countSchema,
   printableTextSchema,
@@ -13,7 +14,6 @@ import {
   SERVER_STATES,
 } from './server-status.ts';
 import { DIGEST_GAPS } from './vocabulary.ts';
-import { REFUSAL_CODES } from './write-effects.ts';
 
 const memberSchema = z.strictObject({
   hosts: z.array(printableTextSchema).max(8),

@@ -1,7 +1,7 @@
+import { getRefusalCode, type RefusalCode } from '../problems/write-effects.ts';
 import { type DataHistory, type DataReading, recordDataReading } from './data-readings.ts';
 import type { DigestGap } from './vocabulary.ts';
 import type { VoterWeight } from './vote-weights.ts';
-import { getRefusalCode, type RefusalCode } from './write-effects.ts';
 
 export const SERVER_STATES = [
   /** The server reports that it is part of a working cluster. This can be stale after a network partition. */

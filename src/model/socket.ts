@@ -1,4 +1,4 @@
-import { createZeroCounts } from './collections.ts';
+import { createZeroCounts } from '../util/pure/collections.ts';
 
 /**
  * The kernel's TCP states, in the order of their numbers in `include/net/tcp_states.h`, starting at

@@ -1,5 +1,5 @@
 /** The checks of which a stop decision consists. `/stop-allowed` sends them, and `rollout` reads them. */
-import type { RolloutRisk } from './rollout-risks.ts';
+import type { RolloutRisk } from '../problems/rollout-risks.ts';
 import type { StopRelease } from './vocabulary.ts';
 
 /**

@@ -1,4 +1,4 @@
-import type { Severity } from './severity.ts';
+import type { Severity } from '../problems/severity.ts';
 import { formatRole } from './vocabulary.ts';
 
 /**

@@ -1,4 +1,4 @@
-import { groupBy } from './collections.ts';
+import { groupBy } from '../util/pure/collections.ts';
 
 /**
  * A group of members in a cluster with weighted votes. The group counts toward the quorum if

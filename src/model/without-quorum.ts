@@ -1,4 +1,4 @@
-import { memoizeLast } from './collections.ts';
+import { memoizeLast } from '../util/pure/collections.ts';
 import { isPeerPort, type PortSpec, type Profile } from './profile.ts';
 
 /**

@@ -1,6 +1,6 @@
-import { groupBy } from '../model/collections.ts';
 import { listConfigurablePorts, type Profile } from '../model/profile.ts';
 import type { VoterWeight } from '../model/vote-weights.ts';
+import { groupBy } from '../util/pure/collections.ts';
 import { type ContainerSummary, matchesContainer } from './detect.ts';
 import { DETECTION_RULES, type PortOverride } from './index.ts';
 import type { DetectionRules } from './system.ts';

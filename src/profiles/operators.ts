@@ -1,5 +1,5 @@
 import { MAX_REPLICAS, TooManyReplicasError } from '../model/input-limits.ts';
-import { getField, getList } from '../model/json-fields.ts';
+import { getField, getList } from '../util/pure/json-fields.ts';
 import type { PortOverride } from './index.ts';
 
 /** A Kubernetes custom resource. */

@@ -1,6 +1,6 @@
 /** The remedies for the outage reasons that belong to one system, as reports print them and as the runbook shows them. */
-import type { OutageReason } from '../model/outage-reasons.ts';
-import { fillInRemedy } from '../model/remedy.ts';
+import type { OutageReason } from '../problems/outage-reasons.ts';
+import { fillInRemedy } from '../problems/remedy.ts';
 
 export const SYSTEM_OUTAGE_REMEDIES = {
   'memory-full':

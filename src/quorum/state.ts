@@ -1,4 +1,3 @@
-import { memoizeLast } from '../model/collections.ts';
 import type { ServerSocketOwner, ServerSockets } from '../model/link.ts';
 import type { DnsAnswers } from '../model/names.ts';
 import type { Observation } from '../model/observation.ts';
@@ -10,6 +9,7 @@ import {
   isMeshProxySourceAddress,
   type SocketRetentionFilter,
 } from '../model/socket.ts';
+import { memoizeLast } from '../util/pure/collections.ts';
 import { type ConditionAges, type TrackedConditionKey, updateConditionAges } from './conditions.ts';
 import {
   isPeerConnectionUsable,

@@ -1,4 +1,3 @@
-import { formatPrimaryFinding } from '../model/finding-groups.ts';
 import { isLinkEstablished, type Link, type Listener } from '../model/link.ts';
 import type { Observation } from '../model/observation.ts';
 import {
@@ -24,6 +23,7 @@ import type {
   Verdict,
 } from '../model/report.ts';
 import { createTcpStateCounts, isLoopback } from '../model/socket.ts';
+import { formatPrimaryFinding } from '../problems/finding-groups.ts';
 import { isOneShotScan } from '../quorum/conditions.ts';
 import {
   getConnectionsByPortName,

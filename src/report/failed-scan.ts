@@ -1,8 +1,8 @@
-import { formatFindingRemedy } from '../model/finding-remedies.ts';
 import type { Observation } from '../model/observation.ts';
 import type { Report } from '../model/report.ts';
 import type { EvaluationSettings } from '../model/settings.ts';
 import { createTcpStateCounts } from '../model/socket.ts';
+import { formatFindingRemedy } from '../problems/finding-remedies.ts';
 import { createUnknownHealthSummary } from '../quorum/ensemble/summary.ts';
 import { countVoters, getMajoritySize, resolveMembers } from '../quorum/members/resolve-members.ts';
 import { buildBaseReportFields } from './base-fields.ts';

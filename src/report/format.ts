@@ -1,9 +1,9 @@
-import { formatFirstItems } from '../model/lists.ts';
 import { isPeerPort } from '../model/profile.ts';
 import type { ServerStatus } from '../model/server-status.ts';
 import type { Endpoint, Socket } from '../model/socket.ts';
 import type { Evaluation } from '../quorum/evaluation.ts';
 import { findMemberByAddress } from '../quorum/members/resolve-members.ts';
+import { formatFirstItems } from '../util/pure/lists.ts';
 
 /** An endpoint as `ss` prints it: IPv6 addresses in brackets. */
 export function formatEndpoint({ address, port }: Endpoint): string {

@@ -1,9 +1,9 @@
 import { closeSync, readSync } from 'node:fs';
 import { endianness } from 'node:os';
 import { join } from 'node:path';
-import { getErrorCode } from '../model/errors.ts';
 import type { KernelTcpCounters } from '../model/report.ts';
 import { detectKernel, type KernelKind } from '../model/socket.ts';
+import { getErrorCode } from '../util/pure/errors.ts';
 import {
   createTooLargeError,
   type OpenFile,

@@ -8,7 +8,7 @@ import { extractQueries } from '../../deploy/generate/grafana/queries.ts';
 import { buildRecordingRules } from '../../deploy/generate/prometheus/records.ts';
 import { buildAlerts } from '../../deploy/generate/prometheus/rules.ts';
 import { DEFAULT_SETTINGS, parseGeneratorArgs } from '../../deploy/generate/prometheus/settings.ts';
-import { FINDING_CODES } from '../../src/model/findings.ts';
+import { FINDING_CODES } from '../../src/problems/findings.ts';
 import { findUnknownNames } from './queries.ts';
 import { deployFolder } from './render.ts';
 import { readSections } from './runbook.ts';

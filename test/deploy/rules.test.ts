@@ -9,8 +9,8 @@ import { buildRecordingRules } from '../../deploy/generate/prometheus/records.ts
 import { DEFAULT_SETTINGS, parseGeneratorArgs } from '../../deploy/generate/prometheus/settings.ts';
 import { generateChartFiles } from '../../deploy/generate/scraping.ts';
 import { loadRunbook } from '../../src/http/runbook/lookup.ts';
-import { FINDING_CODES } from '../../src/model/findings.ts';
-import { OUTAGE_REASONS } from '../../src/model/outage-reasons.ts';
+import { FINDING_CODES } from '../../src/problems/findings.ts';
+import { OUTAGE_REASONS } from '../../src/problems/outage-reasons.ts';
 import { PROFILES } from '../../src/profiles/index.ts';
 import { findUnknownNames } from './queries.ts';
 import { deployFolder } from './render.ts';

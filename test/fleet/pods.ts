@@ -2,8 +2,8 @@ import type { MonitoredTargets } from '../../src/http/health.ts';
 import type { MetricsInput } from '../../src/http/metrics/definition.ts';
 import { createMetricsRenderer, METRICS } from '../../src/http/metrics.ts';
 import type { SidecarCounters } from '../../src/model/agent-view.ts';
-import { FINDING_CODES, type FindingCode } from '../../src/model/findings.ts';
 import type { Report } from '../../src/model/report.ts';
+import { FINDING_CODES, type FindingCode } from '../../src/problems/findings.ts';
 import {
   BUILD,
   createCheck,

@@ -1,6 +1,6 @@
-import { formatPrimaryFinding } from '../../src/model/finding-groups.ts';
 import type { ReadinessReport } from '../../src/model/readiness.ts';
 import type { Report } from '../../src/model/report.ts';
+import { formatPrimaryFinding } from '../../src/problems/finding-groups.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
 import { summarizeEnsembleHealth } from '../../src/quorum/ensemble/summary.ts';
 import { buildEnsembleView, type LocalReport } from '../../src/quorum/ensemble/view.ts';

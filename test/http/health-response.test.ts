@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { formatHealthText } from '../../src/http/health.ts';
-import { formatPrimaryFinding } from '../../src/model/finding-groups.ts';
 import { CHECK_STATUSES } from '../../src/model/vocabulary.ts';
+import { formatPrimaryFinding } from '../../src/problems/finding-groups.ts';
 import { createCheck, createFinding } from './sample-report.ts';
 
 const MARKS = { pass: '+', warn: '+', fail: '-', unknown: '?' } as const;

@@ -4,9 +4,9 @@ import {
   type SidecarCounters,
   type SidecarStateReader,
 } from '../../src/model/agent-view.ts';
-import { createZeroCounts } from '../../src/model/collections.ts';
-import type { FindingCode } from '../../src/model/findings.ts';
 import type { Check, Finding, PortReport, Report } from '../../src/model/report.ts';
+import type { FindingCode } from '../../src/problems/findings.ts';
+import { createZeroCounts } from '../../src/util/pure/collections.ts';
 import { withReadiness } from './derived-fields.ts';
 
 export const PEERS = ['zk-0.zk', 'zk-1.zk', 'zk-3.zk', 'zk-4.zk'];

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { FINDING_CODES } from '../../src/model/findings.ts';
-import { OUTAGE_REASONS } from '../../src/model/outage-reasons.ts';
 import { createServerStatus, recordServerStatus } from '../../src/model/server-status.ts';
-import { SERVER_REFUSALS } from '../../src/model/write-effects.ts';
+import { FINDING_CODES } from '../../src/problems/findings.ts';
+import { OUTAGE_REASONS } from '../../src/problems/outage-reasons.ts';
+import { SERVER_REFUSALS } from '../../src/problems/write-effects.ts';
 import { etcd } from '../../src/profiles/etcd.ts';
 import { redisCluster } from '../../src/profiles/redis-cluster.ts';
 import { redisSentinel } from '../../src/profiles/redis-sentinel.ts';

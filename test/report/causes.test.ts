@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { EMPTY_TRANSITION_HISTORY, recordHealthTransitions } from '../../src/agent/transitions.ts';
-import { groupFindingsByCause } from '../../src/model/finding-groups.ts';
 import type { Report } from '../../src/model/report.ts';
 import { createServerStatus, type ServerStatus } from '../../src/model/server-status.ts';
 import type { Socket } from '../../src/model/socket.ts';
+import { groupFindingsByCause } from '../../src/problems/finding-groups.ts';
 import { etcd } from '../../src/profiles/etcd.ts';
 import {
   APP,

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { FINDING_CODES } from '../../src/model/findings.ts';
 import type { Report } from '../../src/model/report.ts';
 import type { Socket } from '../../src/model/socket.ts';
+import { FINDING_CODES } from '../../src/problems/findings.ts';
 import {
   APP,
   istioSidecar,

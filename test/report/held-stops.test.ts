@@ -1,10 +1,10 @@
 /** Proves for each check of a stop that a lasting fault which holds the stop is also a finding. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { FindingCode } from '../../src/model/findings.ts';
 import type { Profile } from '../../src/model/profile.ts';
 import { createServerStatus } from '../../src/model/server-status.ts';
 import { blocksStop, type StopCheckName } from '../../src/model/stop-checks.ts';
+import type { FindingCode } from '../../src/problems/findings.ts';
 import { cassandra } from '../../src/profiles/cassandra.ts';
 import { etcd } from '../../src/profiles/etcd.ts';
 import { redisCluster } from '../../src/profiles/redis-cluster.ts';

@@ -1,4 +1,4 @@
-import { FINDING_CODES } from '../../../src/model/findings.ts';
+import { FINDING_CODES } from '../../../src/problems/findings.ts';
 import { code, renderTable } from './markdown-table.ts';
 
 /** Lists the findings by severity, with links to the runbook. */

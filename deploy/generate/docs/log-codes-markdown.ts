@@ -1,5 +1,5 @@
-import { groupBy } from '../../../src/model/collections.ts';
 import { PROFILES } from '../../../src/profiles/index.ts';
+import { groupBy } from '../../../src/util/pure/collections.ts';
 import { code, renderTable } from './markdown-table.ts';
 
 /** Lists the built-in profiles' log codes with their titles. `explain` and `/runbook` have the remedies. */

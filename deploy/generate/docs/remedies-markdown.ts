@@ -1,8 +1,8 @@
 import { REFUSAL_REMEDIES } from '../../../src/cli/rollout/refusal-remedies.ts';
-import { CAUSE_REMEDIES } from '../../../src/model/cause-remedies.ts';
-import { FINDING_REMEDIES } from '../../../src/model/finding-remedies.ts';
-import { OUTAGE_REMEDIES } from '../../../src/model/outage-reasons.ts';
-import { type RemedyValues, replacePlaceholders } from '../../../src/model/remedy.ts';
+import { CAUSE_REMEDIES } from '../../../src/problems/cause-remedies.ts';
+import { FINDING_REMEDIES } from '../../../src/problems/finding-remedies.ts';
+import { OUTAGE_REMEDIES } from '../../../src/problems/outage-reasons.ts';
+import { type RemedyValues, replacePlaceholders } from '../../../src/problems/remedy.ts';
 import { PROFILES } from '../../../src/profiles/index.ts';
 import { SYSTEM_OUTAGE_REMEDIES } from '../../../src/profiles/outage-remedies.ts';
 

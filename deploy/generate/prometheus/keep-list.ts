@@ -1,6 +1,6 @@
 import { METRICS } from '../../../src/http/metrics.ts';
-import { FINDING_CODES } from '../../../src/model/findings.ts';
 import { CHECK_STATUSES, HEALTH_VERDICTS, MEMBER_ROLES } from '../../../src/model/vocabulary.ts';
+import { FINDING_CODES } from '../../../src/problems/findings.ts';
 import { PROFILES } from '../../../src/profiles/index.ts';
 
 /** An entry of `metric_relabel_configs` in a Prometheus scrape configuration. */

@@ -1,6 +1,6 @@
 /** PromQL fragments that several rules and dashboards share. */
-import type { AlertName } from '../../../src/model/alert-names.ts';
-import { listAlertedFindings } from '../../../src/model/findings.ts';
+import type { AlertName } from '../../../src/problems/alert-names.ts';
+import { listAlertedFindings } from '../../../src/problems/findings.ts';
 import { getGroupingLabels, type RuleSettings } from './settings.ts';
 
 /** An aggregate that Prometheus evaluates once for the alerts and dashboards. */

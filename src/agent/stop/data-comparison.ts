@@ -1,7 +1,6 @@
 /** Decides from the sidecars' reports whether the members hold the same data. */
 import type { DataReading } from '../../model/data-readings.ts';
 import type { EnsembleView } from '../../model/ensemble.ts';
-import { formatNameList } from '../../model/lists.ts';
 import { createNameShortener } from '../../model/member-names.ts';
 import type { DigestGap } from '../../model/vocabulary.ts';
 import {
@@ -12,6 +11,7 @@ import {
 } from '../../quorum/ensemble/divergence.ts';
 import type { EnsembleFacts } from '../../quorum/ensemble/quorum-model.ts';
 import { awaitDigestChecksOf, type DataAgreement } from '../../quorum/stop/stop-facts.ts';
+import { formatNameList } from '../../util/pure/lists.ts';
 
 export interface ComparisonHistory {
   /** True if this sidecar has recently found that the members' data differs. */

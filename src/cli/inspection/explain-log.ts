@@ -1,9 +1,9 @@
 import { describeFileError, UsageError } from '../../config/usage-error.ts';
-import { getErrorCode } from '../../model/errors.ts';
 import type { Profile } from '../../model/profile.ts';
 import { DEFAULT_PROFILE } from '../../profiles/index.ts';
 import { CLIENT_LOG_ADVICE } from '../../profiles/logs/detection.ts';
 import { ZTUNNEL_SIGNATURES } from '../../profiles/logs/ztunnel.ts';
+import { getErrorCode } from '../../util/pure/errors.ts';
 import { openInput } from '../../util/regular-file.ts';
 import { joinWithAnd, sanitizeLine } from '../../util/terminal.ts';
 import { describeLogLevel } from '../logs/detect-system.ts';

@@ -1,6 +1,6 @@
 /** Looks up the admission policy that `inject --policy` prints for a StatefulSet. */
 import * as z from 'zod';
-import { formatPolicyName } from '../../model/policy-command.ts';
+import { formatPolicyName } from '../../problems/policy-command.ts';
 import { sanitizeLine } from '../../util/terminal.ts';
 import { getObjects, type Kubectl } from './kubectl.ts';
 import type { StatefulSetObject } from './objects.ts';

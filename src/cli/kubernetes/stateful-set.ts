@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { quoteShellArgument } from '../../model/shell.ts';
+import { quoteShellArgument } from '../../util/pure/shell.ts';
 import { sanitizeLine } from '../../util/terminal.ts';
 import { formatFieldManagerFlag } from './field-manager.ts';
 import type { PodObject, StatefulSetObject } from './objects.ts';

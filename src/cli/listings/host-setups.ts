@@ -2,9 +2,10 @@
  * Recognizes deployments in which a host's sockets suggest a fault although the monitored server
  * may be healthy. Examples are Docker port forwarding and several members on one host.
  */
-import { groupBy } from '../../model/collections.ts';
+
 import type { Profile } from '../../model/profile.ts';
 import { isLoopback, type Socket } from '../../model/socket.ts';
+import { groupBy } from '../../util/pure/collections.ts';
 import { findLocalConnectionPorts } from './contradictions.ts';
 import type { ServerPortsByPurpose } from './port-groups.ts';
 

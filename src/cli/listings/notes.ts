@@ -1,8 +1,8 @@
 import { MESH_DETECTION_PORTS, MESH_REDIRECT_PORTS } from '../../links/mesh.ts';
-import { findMostFrequent } from '../../model/collections.ts';
 import { isPeerPort, type Profile } from '../../model/profile.ts';
 import type { SocketListingSummary } from '../../model/report.ts';
 import type { SocketScanCompleteness } from '../../model/socket.ts';
+import { findMostFrequent } from '../../util/pure/collections.ts';
 import { joinWithAnd } from '../../util/terminal.ts';
 import type { IncompleteOutputReason } from './contradictions.ts';
 import type { SocketListCompleteness } from './coverage.ts';

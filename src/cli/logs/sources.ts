@@ -1,8 +1,8 @@
-import { groupBy } from '../../model/collections.ts';
 import type { Profile } from '../../model/profile.ts';
 import { DEFAULT_PROFILE, PROFILES } from '../../profiles/index.ts';
 import { SERVER_ID } from '../../profiles/logs/detection.ts';
 import { hasCustomLogPatterns } from '../../profiles/patterns.ts';
+import { groupBy } from '../../util/pure/collections.ts';
 import { sanitizeLine } from '../../util/terminal.ts';
 import { createLogAnalyzer, isLogLine, type LogAnalysis, type LogAnalyzer } from './analyzer.ts';
 import { createChronologicalBuffer } from './chronological.ts';

@@ -1,6 +1,6 @@
 import { Document } from 'yaml';
 import { UsageError } from '../../config/usage-error.ts';
-import { formatPolicyName, formatPolicyRemoval } from '../../model/policy-command.ts';
+import { formatPolicyName, formatPolicyRemoval } from '../../problems/policy-command.ts';
 import { CONTAINER_NAME } from '../kubernetes/pods.ts';
 import type { FitRules } from './fit.ts';
 import { formatObjectName, type NamedObject } from './manifest.ts';

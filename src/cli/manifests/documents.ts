@@ -2,7 +2,7 @@ import { type Document, isMap, Lexer } from 'yaml';
 import * as z from 'zod';
 import { describeCopyPasteError } from '../../config/config-file.ts';
 import { UsageError } from '../../config/usage-error.ts';
-import { getErrorMessage } from '../../model/errors.ts';
+import { getErrorMessage } from '../../util/pure/errors.ts';
 import { parseServices, type ServiceObject } from '../kubernetes/objects.ts';
 import { formatObjectName, parseStatefulSet, type StatefulSet } from './manifest.ts';
 import { parseYamlSource, type YamlPath } from './yaml/source.ts';

@@ -1,9 +1,9 @@
 import { UsageError } from '../../config/usage-error.ts';
 import { portOverrideOptionType } from '../../config/values.ts';
-import { quoteShellArgument } from '../../model/shell.ts';
 import { declaresQuorumTls } from '../../profiles/from-settings.ts';
 import { overridePorts, PROFILES } from '../../profiles/index.ts';
 import { buildConnectRetryEnvoyFilter } from '../../report/findings/mesh-remedies.ts';
+import { quoteShellArgument } from '../../util/pure/shell.ts';
 import { DATAPLANE_MODE_LABEL } from '../kubernetes/mesh-redirection.ts';
 import { parseEnvoyFilters, parseNamespaces } from '../kubernetes/objects.ts';
 import { listServerSettings } from './declared-config.ts';

@@ -5,8 +5,8 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
-import { type Match, matchAll } from '../../model/match.ts';
-import { AMBIENT_TUNNEL_PORT } from '../../model/mesh-advice.ts';
+import { AMBIENT_TUNNEL_PORT } from '../../problems/mesh-advice.ts';
+import { type Match, matchAll } from '../../util/pure/match.ts';
 import {
   allowsPort,
   DIRECTIONS,

@@ -1,6 +1,7 @@
 /** The messages that accompany the admission policy for an operator's resource. */
-import { quoteShellArgument } from '../../model/shell.ts';
+
 import type { CustomResource, OperatorKind } from '../../profiles/operators.ts';
+import { quoteShellArgument } from '../../util/pure/shell.ts';
 import { CONTAINER_NAME } from '../kubernetes/pods.ts';
 import { listSidecarPrerequisiteWarnings } from './advice.ts';
 import { type Advice, createNote } from './messages.ts';

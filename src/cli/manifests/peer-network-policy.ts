@@ -1,6 +1,6 @@
 /** Opens the sidecar's port with a separate NetworkPolicy, which leaves the user's objects unchanged. */
 
-import { quoteShellArgument } from '../../model/shell.ts';
+import { quoteShellArgument } from '../../util/pure/shell.ts';
 import { labelSelectorSchema } from '../kubernetes/label-selector.ts';
 import { parseNetworkPolicies } from '../kubernetes/network-policies.ts';
 import { CONTAINER_NAME } from '../kubernetes/pods.ts';

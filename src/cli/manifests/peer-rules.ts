@@ -4,7 +4,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
-import { AMBIENT_TUNNEL_PORT } from '../../model/mesh-advice.ts';
+import { AMBIENT_TUNNEL_PORT } from '../../problems/mesh-advice.ts';
 import { matchesLabelSelector } from '../kubernetes/label-selector.ts';
 import {
   type NetworkPolicy,

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { UsageError } from '../../config/usage-error.ts';
-import { formatPolicyCommand } from '../../model/policy-command.ts';
+import { formatPolicyCommand } from '../../problems/policy-command.ts';
 import { formatPorts } from '../../profiles/index.ts';
 import {
   type CustomResource,

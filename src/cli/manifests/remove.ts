@@ -1,6 +1,6 @@
 /** Prepares manifests that uninstall the quorum-probe sidecar. */
 import { UsageError } from '../../config/usage-error.ts';
-import { quoteShellArgument } from '../../model/shell.ts';
+import { quoteShellArgument } from '../../util/pure/shell.ts';
 import { isManagedByFlux } from '../kubernetes/field-manager.ts';
 import { usesOnDeleteStrategy } from '../kubernetes/stateful-set.ts';
 import { adviseOnApplying } from './advice.ts';

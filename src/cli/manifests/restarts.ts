@@ -1,9 +1,9 @@
 /** Tells the user how to replace the pods of the edited StatefulSets without losing the quorum. */
 
-import { formatNameList } from '../../model/lists.ts';
 import { stripDomain } from '../../model/member-names.ts';
-import { quoteShellArgument } from '../../model/shell.ts';
 import { readDeclaredVoters } from '../../profiles/from-settings.ts';
+import { formatNameList } from '../../util/pure/lists.ts';
+import { quoteShellArgument } from '../../util/pure/shell.ts';
 import { formatFailoverFlag } from '../kubernetes/failover-flag.ts';
 import { requiresManualPodReplacement, usesOnDeleteStrategy } from '../kubernetes/stateful-set.ts';
 import type { Ensemble } from './availability.ts';

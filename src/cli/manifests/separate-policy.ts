@@ -3,7 +3,7 @@
  * isolates the pods that it selects, so one of ours would block the servers' ports if it remained alone.
  * It therefore names the policies that it supplements as its owners, and Kubernetes deletes it with the last of them.
  */
-import { quoteShellArgument } from '../../model/shell.ts';
+import { quoteShellArgument } from '../../util/pure/shell.ts';
 import {
   type Direction,
   NAMESPACE_NAME_LABEL,

@@ -5,10 +5,10 @@
  * has `publishNotReadyAddresses: true`, so the members could then never form a quorum again.
  */
 import { UsageError } from '../../config/usage-error.ts';
-import { formatNameList } from '../../model/lists.ts';
-import { quoteShellArgument } from '../../model/shell.ts';
 import { readDeclaredPorts, readDeclaredVoters } from '../../profiles/from-settings.ts';
 import { PROFILES } from '../../profiles/index.ts';
+import { formatNameList } from '../../util/pure/lists.ts';
+import { quoteShellArgument } from '../../util/pure/shell.ts';
 import type { ServiceObject } from '../kubernetes/objects.ts';
 import { listDeclaredPorts } from '../kubernetes/pods.ts';
 import { listServerSettings } from './declared-config.ts';

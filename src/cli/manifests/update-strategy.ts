@@ -1,6 +1,6 @@
 import { UsageError } from '../../config/usage-error.ts';
 import { formatLoginKeys } from '../../model/login-key.ts';
-import { quoteShellArgument } from '../../model/shell.ts';
+import { quoteShellArgument } from '../../util/pure/shell.ts';
 import type { StatefulSetObject } from '../kubernetes/objects.ts';
 import {
   formatStrategyPatchCommand,

@@ -1,6 +1,7 @@
 /** Ends a wait for evidence that will never arrive, because a login, a permission or a program is missing. */
-import type { RolloutRisk } from '../../model/rollout-risks.ts';
+
 import { isAboutData } from '../../model/stop-checks.ts';
+import type { RolloutRisk } from '../../problems/rollout-risks.ts';
 import { assessStop } from '../../quorum/stop/assess-stop.ts';
 import { joinWithAnd } from '../../util/terminal.ts';
 import type { Refusal } from './refusals.ts';

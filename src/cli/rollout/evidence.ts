@@ -1,7 +1,6 @@
 /** Converts an inspection of the pods to the evidence from which the stop facts are built. */
 import { getStopRequirements } from '../../collectors/server/stop-requirements.ts';
 import { MESH_DETECTION_PORTS } from '../../links/mesh.ts';
-import { formatNameList } from '../../model/lists.ts';
 import type { Report } from '../../model/report.ts';
 import { isReadable } from '../../model/server-status.ts';
 import { getTestedPort } from '../../model/test-connection.ts';
@@ -11,6 +10,7 @@ import {
   type MemberEvidence,
   type StopEvidence,
 } from '../../quorum/stop/stop-facts.ts';
+import { formatNameList } from '../../util/pure/lists.ts';
 import {
   findServerContainerState,
   isMemberDown,

@@ -1,7 +1,7 @@
 /** Finds the situations in which waiting cannot help, so that `rollout` stops at once. */
 
-import type { RolloutRisk } from '../../model/rollout-risks.ts';
-import { quoteShellArgument } from '../../model/shell.ts';
+import type { RolloutRisk } from '../../problems/rollout-risks.ts';
+import { quoteShellArgument } from '../../util/pure/shell.ts';
 import { joinWithAnd } from '../../util/terminal.ts';
 import type { DiagnosedProblem } from '../inspection/analyze/schema.ts';
 import { formatRefusalRemedy } from './refusal-remedies.ts';

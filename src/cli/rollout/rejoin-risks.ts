@@ -3,8 +3,8 @@
  * rejoining. Those may refuse a stop. The others rest on a guess, and may only warn.
  */
 
-import { hasTrait } from '../../model/findings.ts';
-import type { RolloutRisk } from '../../model/rollout-risks.ts';
+import { hasTrait } from '../../problems/findings.ts';
+import type { RolloutRisk } from '../../problems/rollout-risks.ts';
 import { readDeclaredVoters } from '../../profiles/from-settings.ts';
 import { isWarningOrCritical } from '../inspection/analyze/ranking.ts';
 import type { DiagnosedProblem } from '../inspection/analyze/schema.ts';

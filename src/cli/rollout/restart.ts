@@ -1,5 +1,5 @@
 /** Decides whether `--restart` may continue an unfinished restart, and says what that leaves out. */
-import { quoteShellArgument } from '../../model/shell.ts';
+import { quoteShellArgument } from '../../util/pure/shell.ts';
 import { joinWithAnd } from '../../util/terminal.ts';
 import { hasSameSidecar, type PodTraits } from './admitted-traits.ts';
 import { isPodSelected, listPodsToReplace, type RolloutPodSelection } from './selection.ts';

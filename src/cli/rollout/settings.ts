@@ -1,4 +1,4 @@
-import type { RolloutRisk } from '../../model/rollout-risks.ts';
+import type { RolloutRisk } from '../../problems/rollout-risks.ts';
 import type { DetectionOverrides } from '../inspection/request.ts';
 
 /** The parsed command line of `rollout`. */

@@ -4,8 +4,8 @@
  */
 import * as z from 'zod';
 import { sendHttpGetWithLimits } from '../../collectors/bounded-get.ts';
-import { ROLLOUT_RISKS } from '../../model/rollout-risks.ts';
 import { CHECK_RESULTS, leaveCheckUnknown, type StopCheck } from '../../model/stop-checks.ts';
+import { ROLLOUT_RISKS } from '../../problems/rollout-risks.ts';
 import { sanitizeLine } from '../../util/terminal.ts';
 import { findQuorumProbeSidecar } from '../inspection/collect/detect-profile.ts';
 import { withPortForward } from '../inspection/collect/query-pod.ts';

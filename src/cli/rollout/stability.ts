@@ -2,9 +2,10 @@
  * Measures how long the ensemble has been unchanged. A member that waits for an election looks like a
  * dead one, so every step that rests on a lasting condition waits for this one timer.
  */
-import { formatDuration } from '../../model/duration.ts';
+
 import { mayHaveQuorum } from '../../quorum/ensemble/quorum-model.ts';
 import { MAX_ELECTION_MS } from '../../quorum/stop/stop-facts.ts';
+import { formatDuration } from '../../util/pure/duration.ts';
 import type { RolloutState } from './state.ts';
 import { actsOnPod, type RolloutStep } from './step.ts';
 

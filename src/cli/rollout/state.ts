@@ -4,7 +4,7 @@
  */
 
 import { UsageError } from '../../config/usage-error.ts';
-import type { RolloutRisk } from '../../model/rollout-risks.ts';
+import type { RolloutRisk } from '../../problems/rollout-risks.ts';
 import type { StopFacts } from '../../quorum/stop/stop-facts.ts';
 import { sanitizeLine } from '../../util/terminal.ts';
 import type { DiagnosedProblem } from '../inspection/analyze/schema.ts';

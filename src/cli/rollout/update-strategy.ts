@@ -1,6 +1,6 @@
 /** Ensures that the StatefulSet controller replaces no pod while a rollout does. */
 import { UsageError } from '../../config/usage-error.ts';
-import { quoteShellArgument } from '../../model/shell.ts';
+import { quoteShellArgument } from '../../util/pure/shell.ts';
 import { FIELD_MANAGER_FLAG } from '../kubernetes/field-manager.ts';
 import type { RolloutSettings } from './settings.ts';
 import type { RolloutState } from './state.ts';

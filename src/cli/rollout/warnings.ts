@@ -1,7 +1,7 @@
 /** The warnings that `rollout` prints. None of them affects which pod is evicted, or when. */
 
-import { formatDuration } from '../../model/duration.ts';
 import { type CheckOutcome, joinReasons } from '../../model/stop-checks.ts';
+import { formatDuration } from '../../util/pure/duration.ts';
 import { joinWithAnd } from '../../util/terminal.ts';
 import { isWarningOrCritical } from '../inspection/analyze/ranking.ts';
 import { joinSummary } from '../inspection/analyze/summary.ts';

@@ -2,12 +2,13 @@
  * Derives a node's status from its gossip table. The table has no column that says whether a node is
  * up, so a node counts as up only while its heartbeat advances between readings.
  */
-import { formatNameList } from '../../model/lists.ts';
+
 import {
   createServerStatus,
   MAX_SERVER_MEMBERS,
   type ServerStatus,
 } from '../../model/server-status.ts';
+import { formatNameList } from '../../util/pure/lists.ts';
 
 /** One row of `system_views.gossip_info`. */
 export interface GossipEntry {

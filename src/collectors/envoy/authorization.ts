@@ -1,7 +1,7 @@
 import type { IstioResourceName, OutboundTlsConfig, PolicyDenial } from '../../model/evidence.ts';
 import { MAX_NAMED_POLICIES } from '../../model/evidence-schema.ts';
-import { getField, getList, getString } from '../../model/json-fields.ts';
-import { matchAny, negate } from '../../model/match.ts';
+import { getField, getList, getString } from '../../util/pure/json-fields.ts';
+import { matchAny, negate } from '../../util/pure/match.ts';
 import type { EnvoyInfo } from './info.ts';
 import { type FilterChains, isHttpChain, listPeerChains } from './listeners.ts';
 import { type MemberConnection, matchPolicy } from './rbac-rules.ts';

@@ -3,6 +3,8 @@ import type {
   InboundForwardingTarget,
   OutboundTlsConfig,
 } from '../../model/evidence.ts';
+import type { Address } from '../../model/socket.ts';
+import { parseAddress } from '../../sockets/printed-address.ts';
 import {
   getField,
   getIntegerOrZero,
@@ -10,9 +12,7 @@ import {
   getNonNegativeInteger,
   getString,
   getTopLevelArray,
-} from '../../model/json-fields.ts';
-import type { Address } from '../../model/socket.ts';
-import { parseAddress } from '../../sockets/printed-address.ts';
+} from '../../util/pure/json-fields.ts';
 import { findOriginatingIstioResource } from './listeners.ts';
 
 /**

@@ -1,6 +1,6 @@
-import { getField, getString } from '../../model/json-fields.ts';
 import type { Address } from '../../model/socket.ts';
 import { parseAddress } from '../../sockets/printed-address.ts';
+import { getField, getString } from '../../util/pure/json-fields.ts';
 
 /**
  * The proxy's version, pod identity and port redirection, from Envoy's `/server_info` endpoint.

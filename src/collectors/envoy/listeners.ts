@@ -5,7 +5,7 @@ import {
   getNonNegativeInteger,
   getString,
   getTopLevelArray,
-} from '../../model/json-fields.ts';
+} from '../../util/pure/json-fields.ts';
 
 /** The addresses that mean "all interfaces". */
 export const WILDCARD_ADDRESSES = ['0.0.0.0', '::'];

@@ -1,4 +1,4 @@
-import { getList, getString } from '../../model/json-fields.ts';
+import { getList, getString } from '../../util/pure/json-fields.ts';
 import {
   type FilterChains,
   findOriginatingIstioResource,

@@ -1,6 +1,6 @@
 import ipaddr from 'ipaddr.js';
-import { getString } from '../../model/json-fields.ts';
 import type { Address } from '../../model/socket.ts';
+import { getString } from '../../util/pure/json-fields.ts';
 
 /**
  * Returns true if the pod's annotations let connections to `port` on other members bypass the

@@ -1,5 +1,5 @@
 import type { OutboundTlsConfig } from '../../model/evidence.ts';
-import { getString } from '../../model/json-fields.ts';
+import { getString } from '../../util/pure/json-fields.ts';
 import {
   keepsDestination,
   listOwnOutboundClusters,

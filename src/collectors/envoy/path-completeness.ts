@@ -1,5 +1,10 @@
 import type { EnvoyPortConfig } from '../../model/evidence.ts';
-import { getField, getList, getNonNegativeInteger, getString } from '../../model/json-fields.ts';
+import {
+  getField,
+  getList,
+  getNonNegativeInteger,
+  getString,
+} from '../../util/pure/json-fields.ts';
 import {
   isEvaluatedRbacFilter,
   listSubjectAltNameMatchers,

@@ -1,6 +1,6 @@
 import type { EnvoyPortConfig } from '../../model/evidence.ts';
 import { MAX_NAMED_RESOURCES } from '../../model/evidence-schema.ts';
-import { getField, getIntegerOrZero, getList } from '../../model/json-fields.ts';
+import { getField, getIntegerOrZero, getList } from '../../util/pure/json-fields.ts';
 import { listPolicyNames } from './authorization.ts';
 import { type FilterChains, findOriginatingIstioResource } from './listeners.ts';
 

@@ -3,8 +3,8 @@ import type {
   InboundForwardingTarget,
   LoopbackForwardingCause,
 } from '../../model/evidence.ts';
-import { getString } from '../../model/json-fields.ts';
 import { LOOPBACK_FORWARDING_CAUSES } from '../../model/vocabulary.ts';
+import { getString } from '../../util/pure/json-fields.ts';
 import { findPolicyDenial } from './authorization.ts';
 import type { InboundClusters } from './clusters.ts';
 import { type EnvoyInfo, isPortRedirectedToProxy } from './info.ts';

@@ -4,8 +4,8 @@ import {
   getList,
   getNonNegativeInteger,
   getString,
-} from '../../model/json-fields.ts';
-import { type Match, matchAll, matchAny, negate } from '../../model/match.ts';
+} from '../../util/pure/json-fields.ts';
+import { type Match, matchAll, matchAny, negate } from '../../util/pure/match.ts';
 
 /** The parts of a workload's SPIFFE identity. A part is null if it is unknown. */
 interface WorkloadIdentity {

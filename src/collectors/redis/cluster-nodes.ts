@@ -1,6 +1,7 @@
 /** Parses `CLUSTER NODES`, and derives from it whether a node's hash slots have another copy. */
-import { parseCount } from '../../model/numbers.ts';
+
 import type { ServerMember } from '../../model/server-status.ts';
+import { parseCount } from '../../util/pure/numbers.ts';
 import { extractHost } from '../server/hosts.ts';
 import { countSyncedReplicas } from './replication.ts';
 

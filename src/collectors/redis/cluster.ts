@@ -1,5 +1,5 @@
-import { parseCount } from '../../model/numbers.ts';
 import { createServerStatus, isReadable, type ServerStatus } from '../../model/server-status.ts';
+import { parseCount } from '../../util/pure/numbers.ts';
 import { type ServerStatusAdapter, validateReportedMemberList } from '../server/adapter.ts';
 import { toRequestError } from '../server/connection.ts';
 import {

@@ -1,6 +1,7 @@
 /** Finds out which of a sentinel's masters the Redis server in the same pod is. */
-import { parseCount } from '../../model/numbers.ts';
+
 import type { Replication, ServerStatus } from '../../model/server-status.ts';
+import { parseCount } from '../../util/pure/numbers.ts';
 import type { RedisCommandSender } from './adapter.ts';
 import type { MonitoredMaster } from './monitored-masters.ts';
 import { readInfoField } from './resp.ts';

@@ -1,6 +1,7 @@
 /** Parses the reply to `SENTINEL MASTERS`. */
-import { parseCount } from '../../model/numbers.ts';
+
 import type { Failover, WatchedPrimary } from '../../model/server-status.ts';
+import { parseCount } from '../../util/pure/numbers.ts';
 import { extractHost } from '../server/hosts.ts';
 import { type RedisReply, readMapValue } from './resp.ts';
 

@@ -1,5 +1,5 @@
 /** Reads from `SENTINEL REPLICAS` whether a replica could take over from each master. */
-import { formatNameList } from '../../model/lists.ts';
+import { formatNameList } from '../../util/pure/lists.ts';
 import type { RedisCommandSender } from './adapter.ts';
 import { type MonitoredMaster, readInstanceAddress } from './monitored-masters.ts';
 import type { ReplicaCounts } from './monitored-server.ts';

@@ -1,9 +1,9 @@
 import { createRequire } from 'node:module';
 import { connect, type Socket, type TcpNetConnectOpts } from 'node:net';
 import type * as Tls from 'node:tls';
-import { getErrorCode } from '../../model/errors.ts';
 import type { StatusRequestFailureReason } from '../../model/evidence.ts';
 import { createServerStatus, type ServerStatus } from '../../model/server-status.ts';
+import { getErrorCode } from '../../util/pure/errors.ts';
 import { createBoundedBuffer } from '../bounded.ts';
 import {
   buildTlsOptions,

@@ -1,5 +1,3 @@
-import { groupBy } from '../../model/collections.ts';
-import { getField } from '../../model/json-fields.ts';
 import type { HttpStatusQuery } from '../../model/profile.ts';
 import {
   createServerStatus,
@@ -8,13 +6,15 @@ import {
   type ServerRole,
   type ServerStatus,
 } from '../../model/server-status.ts';
-import { getRefusalCode } from '../../model/write-effects.ts';
+import { getRefusalCode } from '../../problems/write-effects.ts';
 import { isBuiltInStatusPattern } from '../../profiles/patterns.ts';
 import {
   type BacktrackingBudget,
   compileProfilePattern,
   type ProfilePattern,
 } from '../../util/profile-pattern.ts';
+import { groupBy } from '../../util/pure/collections.ts';
+import { getField } from '../../util/pure/json-fields.ts';
 import { validateReportedMemberList } from './adapter.ts';
 import { extractHost } from './hosts.ts';
 

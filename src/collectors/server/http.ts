@@ -1,9 +1,9 @@
 import type { Agent } from 'node:http';
-import { getField } from '../../model/json-fields.ts';
 import type { HttpStatusQuery } from '../../model/profile.ts';
 import { createServerStatus, isReadable, type ServerStatus } from '../../model/server-status.ts';
 import { http } from '../../util/node-http.ts';
 import { PatternTimeoutError } from '../../util/profile-pattern.ts';
+import { getField } from '../../util/pure/json-fields.ts';
 import { createBoundedBuffer, parseBoundedJson } from '../bounded.ts';
 import { readBasicCredentials } from '../client-connection.ts';
 import type { ServerStatusAdapter } from './adapter.ts';

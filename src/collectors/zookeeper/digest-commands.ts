@@ -1,5 +1,5 @@
 /** Sends and parses `mntr` and `hash`, the two four-letter commands that reveal ZooKeeper's digests. */
-import { parseCount } from '../../model/numbers.ts';
+import { parseCount } from '../../util/pure/numbers.ts';
 import { type ServerTarget, toRequestError } from '../server/connection.ts';
 import { isCommandDenied, sendCommand } from './srvr.ts';
 

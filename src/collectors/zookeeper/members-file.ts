@@ -1,9 +1,9 @@
 import { stat } from 'node:fs/promises';
 import { basename, dirname, resolve } from 'node:path';
 import { quote } from '../../config/usage-error.ts';
-import { getErrorCode } from '../../model/errors.ts';
 import type { Profile } from '../../model/profile.ts';
 import type { Ensemble } from '../../model/settings.ts';
+import { getErrorCode } from '../../util/pure/errors.ts';
 import { MAX_CONFIG_BYTES, readRegularFile } from '../../util/regular-file.ts';
 import { type FileChange, watchFiles } from '../file-watcher.ts';
 import {

@@ -3,13 +3,13 @@ import type {
   ServingSrvrResponse,
   SrvrResponse,
 } from '../../model/evidence.ts';
-import { parseCount, parseDecimal } from '../../model/numbers.ts';
 import {
   type CommitProgress,
   createServerStatus,
   type ServerStatus,
 } from '../../model/server-status.ts';
 import { SERVER_MODES } from '../../model/vocabulary.ts';
+import { parseCount, parseDecimal } from '../../util/pure/numbers.ts';
 import {
   convertErrorToServerStatus,
   openConnection,

@@ -7,9 +7,9 @@ import type {
   EnsembleDiagnosis,
   Health,
 } from '../../cli/inspection/analyze/schema.ts';
-import { groupBy } from '../../model/collections.ts';
-import { SYMPTOMS_HEADING } from '../../model/finding-groups.ts';
-import { hasTrait } from '../../model/findings.ts';
+import { SYMPTOMS_HEADING } from '../../problems/finding-groups.ts';
+import { hasTrait } from '../../problems/findings.ts';
+import { groupBy } from '../../util/pure/collections.ts';
 import {
   applyStyle,
   formatTable,

@@ -13,8 +13,8 @@ import {
 } from '../../config/sources.ts';
 import { describeFileError, quote, UsageError } from '../../config/usage-error.ts';
 import { AUTO_DETECT_PROFILE } from '../../config/values.ts';
-import { formatPolicyName, formatPolicyRemoval } from '../../model/policy-command.ts';
-import { quoteShellArgument } from '../../model/shell.ts';
+import { formatPolicyName, formatPolicyRemoval } from '../../problems/policy-command.ts';
+import { quoteShellArgument } from '../../util/pure/shell.ts';
 import { readSetOptions } from './set-option.ts';
 
 const REMOVE_OPTIONS = ['remove', 'statefulset', 'on-delete', 'helm'];

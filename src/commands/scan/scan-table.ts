@@ -1,6 +1,6 @@
-import { groupFindingsByCause, SYMPTOMS_HEADING } from '../../model/finding-groups.ts';
 import { isCheckNotApplicable, type Report } from '../../model/report.ts';
 import { formatRole } from '../../model/vocabulary.ts';
+import { groupFindingsByCause, SYMPTOMS_HEADING } from '../../problems/finding-groups.ts';
 import { applyStyle, formatTable, type Style, type TerminalFormat } from '../../util/terminal.ts';
 import { wrapWithIndent } from '../../util/text-layout.ts';
 import { formatFinding } from '../shared/format-finding.ts';

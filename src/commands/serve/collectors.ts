@@ -18,14 +18,14 @@ import { probePort } from '../../collectors/port-test.ts';
 import { watchMembersFile } from '../../collectors/zookeeper/members-file.ts';
 import { hasEnvoyAdmin, type ServeCommandSettings } from '../../config/settings.ts';
 import type { ScanError } from '../../model/agent-view.ts';
-import { alignDelayMs } from '../../model/aligned-timers.ts';
-import { getErrorMessage } from '../../model/errors.ts';
 import type { QueryableMember, QueryResults } from '../../model/evidence.ts';
 import { listClientPorts, listPeerPorts } from '../../model/profile.ts';
 import type { NodeLoad } from '../../model/report.ts';
 import { listMemberHostNames, listServerHostNames } from '../../model/server-status.ts';
 import type { Address } from '../../model/socket.ts';
 import { listNamesToResolve } from '../../quorum/members/resolve-members.ts';
+import { alignDelayMs } from '../../util/pure/aligned-timers.ts';
+import { getErrorMessage } from '../../util/pure/errors.ts';
 import {
   createEnvoyAdminClient,
   createPeerSidecarClient,

@@ -3,13 +3,13 @@ import { type Logger, pino, stdTimeFunctions } from 'pino';
 import sonic from 'sonic-boom';
 import { ABSENT_FINDING_CODE, type HealthTransitionHistory } from '../../agent/transitions.ts';
 import type { ServeCommandSettings } from '../../config/settings.ts';
-import { groupFindingsByCause, SYMPTOMS_HEADING } from '../../model/finding-groups.ts';
 import type { Finding, Report } from '../../model/report.ts';
 import {
   formatTransitionValue,
   isNotableTransition,
   type Transition,
 } from '../../model/transition.ts';
+import { groupFindingsByCause, SYMPTOMS_HEADING } from '../../problems/finding-groups.ts';
 import { escapeControlCharacters } from '../../util/terminal.ts';
 
 export type Log = Logger;

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { waitUntilFileStopsChanging } from '../../collectors/zookeeper/members-file.ts';
 import type { ServeCommandSettings } from '../../config/settings.ts';
-import { getErrorMessage } from '../../model/errors.ts';
+import { getErrorMessage } from '../../util/pure/errors.ts';
 import { applyMembersFile } from '../shared/apply-members-file.ts';
 
 const RETRY_INTERVAL_MS = 1_000;

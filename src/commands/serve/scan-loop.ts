@@ -2,11 +2,11 @@
 import { type Agent, createAgent } from '../../agent/loop.ts';
 import { trackOutboundConnections } from '../../agent/outbound-connections.ts';
 import { isLocalProcfsPath } from '../../config/settings.ts';
-import { alignDelayMs } from '../../model/aligned-timers.ts';
 import { assertSocketTableReadable, detectLinuxOrGvisor } from '../../sockets/proc.ts';
 import { openSocketSource } from '../../sockets/source.ts';
 import type { SocketSource } from '../../sockets/table.ts';
 import { createCpuMeter } from '../../sockets/timing.ts';
+import { alignDelayMs } from '../../util/pure/aligned-timers.ts';
 import type { Collectors } from './collectors.ts';
 import type { SidecarContext } from './context.ts';
 import type { HttpListeners } from './listeners.ts';

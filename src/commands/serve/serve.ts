@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { trackHealthTransitions } from '../../agent/transitions.ts';
 import { findUnwrittenMembersFile } from '../../collectors/zookeeper/members-file.ts';
 import type { ServeCommandSettings } from '../../config/settings.ts';
-import { getErrorMessage } from '../../model/errors.ts';
+import { getErrorMessage } from '../../util/pure/errors.ts';
 import { createCollectors } from './collectors.ts';
 import { createSidecarContext } from './context.ts';
 import { serveHttp } from './http-service.ts';

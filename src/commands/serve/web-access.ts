@@ -3,8 +3,8 @@ import { type TextFileReader, watchFiles } from '../../collectors/file-watcher.t
 import type { ServeCommandSettings } from '../../config/settings.ts';
 import { UsageError } from '../../config/usage-error.ts';
 import type { TlsMaterial, TlsServerFactory } from '../../http/tls.ts';
-import { getErrorMessage } from '../../model/errors.ts';
 import type { TlsServerConfig, WebConfig } from '../../model/web-config.ts';
+import { getErrorMessage } from '../../util/pure/errors.ts';
 
 /**
  * How often the `--web-config` file and the certificates that it references are checked for

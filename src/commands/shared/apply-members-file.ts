@@ -1,8 +1,8 @@
 import { readMembersFile } from '../../collectors/zookeeper/members-file.ts';
 import { resolveConfigFilePorts } from '../../collectors/zookeeper/parse-members-file.ts';
 import type { Settings } from '../../config/settings.ts';
-import { getErrorMessage } from '../../model/errors.ts';
 import { overridePorts } from '../../profiles/index.ts';
+import { getErrorMessage } from '../../util/pure/errors.ts';
 import { readConfigFileOrPipe } from '../../util/regular-file.ts';
 
 /**

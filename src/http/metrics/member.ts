@@ -1,7 +1,4 @@
 import { toVerdictChangeKey } from '../../model/agent-view.ts';
-import { FINDING_SEVERITIES } from '../../model/findings.ts';
-import { hashText } from '../../model/hash.ts';
-import { OUTAGE_REASONS } from '../../model/outage-reasons.ts';
 import type { PeerReport } from '../../model/report.ts';
 import {
   CHECK_STATUSES,
@@ -9,6 +6,9 @@ import {
   MEMBER_ROLES,
   SHUTDOWN_REQUEST_STATES,
 } from '../../model/vocabulary.ts';
+import { FINDING_SEVERITIES } from '../../problems/findings.ts';
+import { OUTAGE_REASONS } from '../../problems/outage-reasons.ts';
+import { hashText } from '../../util/pure/hash.ts';
 import {
   createSample,
   defineCounter,

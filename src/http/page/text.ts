@@ -1,11 +1,10 @@
 import type { LinkStatus } from '../../model/ensemble.ts';
-import { groupFindingsByCause } from '../../model/finding-groups.ts';
-import { hasTrait } from '../../model/findings.ts';
-
 import type { Profile } from '../../model/profile.ts';
 import { describeReadiness } from '../../model/readiness.ts';
 import type { CheckStatus, Finding, MemberRole, Report } from '../../model/report.ts';
 import type { ServerFault } from '../../model/vocabulary.ts';
+import { groupFindingsByCause } from '../../problems/finding-groups.ts';
+import { hasTrait } from '../../problems/findings.ts';
 import { canReadSockets } from '../health.ts';
 import type { DisplayStatus } from './icons.ts';
 

@@ -1,6 +1,6 @@
-import { groupBy } from '../../model/collections.ts';
 import type { LogSignature } from '../../model/log-schema.ts';
 import type { Profile } from '../../model/profile.ts';
+import { groupBy } from '../../util/pure/collections.ts';
 import { createSection, type RunbookSection } from './sections.ts';
 
 interface SystemSignature {

@@ -1,5 +1,5 @@
 import type { LogSignature } from '../../model/log-schema.ts';
-import { VOLUME_REPAIR_HINT } from '../../model/volume-repair.ts';
+import { VOLUME_REPAIR_HINT } from '../../problems/volume-repair.ts';
 import { TUNNEL_TO_SIDECAR } from './ztunnel.ts';
 
 /** The flags of a signature that shows an outage without its reason. It also needs `until`. */

@@ -1,5 +1,5 @@
 import type { LogRules } from '../../model/log-schema.ts';
-import { VOLUME_REPAIR_HINT } from '../../model/volume-repair.ts';
+import { VOLUME_REPAIR_HINT } from '../../problems/volume-repair.ts';
 import { DATA_DIR_NOT_WRITABLE, DISK_FULL, OUTAGE, TOO_MANY_OPEN_FILES } from './common.ts';
 import { ZTUNNEL_SIGNATURES } from './ztunnel.ts';
 

@@ -1,6 +1,6 @@
 import type { LogRules } from '../../model/log-schema.ts';
-import { MESH_HINT_BY_KIND, MESH_HINTS } from '../../model/mesh-advice.ts';
-import { VOLUME_REPAIR_HINT } from '../../model/volume-repair.ts';
+import { MESH_HINT_BY_KIND, MESH_HINTS } from '../../problems/mesh-advice.ts';
+import { VOLUME_REPAIR_HINT } from '../../problems/volume-repair.ts';
 import {
   createJvmOptionSignature,
   DATA_DIR_NOT_WRITABLE,

@@ -4,7 +4,6 @@ import {
   hasReceivedDataRecently,
   MAX_RECENT_DATA_AGE_MS,
 } from '../../links/stall.ts';
-import { groupBy, memoizeByObject } from '../../model/collections.ts';
 import type { Link, PeerConnectionsToProxy, ServerSockets } from '../../model/link.ts';
 import {
   getConnectionsPerMemberPair,
@@ -13,6 +12,7 @@ import {
 } from '../../model/profile.ts';
 import type { PeerReport } from '../../model/report.ts';
 import type { Socket } from '../../model/socket.ts';
+import { groupBy, memoizeByObject } from '../../util/pure/collections.ts';
 import { isOneShotScan } from '../conditions.ts';
 import type { PeerConnectionHistory, QuorumEvaluationInput } from '../input.ts';
 import {

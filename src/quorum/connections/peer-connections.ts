@@ -1,7 +1,7 @@
 import { detectTcpStall } from '../../links/stall.ts';
-import { groupBy, memoizeByObject } from '../../model/collections.ts';
 import type { Link, ServerSockets } from '../../model/link.ts';
 import { type Address, formatFourTuple, type Socket } from '../../model/socket.ts';
+import { groupBy, memoizeByObject } from '../../util/pure/collections.ts';
 import {
   type ConditionAge,
   type ConditionAges,

@@ -1,4 +1,3 @@
-import { groupBy } from '../../model/collections.ts';
 import type { Link, PeerConnectionsToProxy, ServerSockets } from '../../model/link.ts';
 import {
   getQuorumPort,
@@ -6,6 +5,7 @@ import {
   requiresConnectionInEachDirection,
 } from '../../model/profile.ts';
 import type { Address } from '../../model/socket.ts';
+import { groupBy } from '../../util/pure/collections.ts';
 import type { QuorumEvaluationInput } from '../input.ts';
 import { findMemberByAddress, type Member } from '../members/resolve-members.ts';
 import {

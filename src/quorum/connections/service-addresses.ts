@@ -1,5 +1,4 @@
 import { hasReceivedDataRecently } from '../../links/stall.ts';
-import { groupBy } from '../../model/collections.ts';
 import type { ConnectionDirection, Link, ServerSockets } from '../../model/link.ts';
 import {
   getQuorumPort,
@@ -7,6 +6,7 @@ import {
   requiresConnectionInEachDirection,
 } from '../../model/profile.ts';
 import type { Address } from '../../model/socket.ts';
+import { groupBy } from '../../util/pure/collections.ts';
 import { findMemberByAddress, type Member } from '../members/resolve-members.ts';
 import { getConnectionsByPortName } from './peer-connections.ts';
 

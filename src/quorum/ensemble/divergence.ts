@@ -1,7 +1,8 @@
 /** Compares the members' data by the number of entries, and by the servers' own digest checks. */
-import { groupBy } from '../../model/collections.ts';
+
 import type { DataReading } from '../../model/data-readings.ts';
 import type { EnsembleView } from '../../model/ensemble.ts';
+import { groupBy } from '../../util/pure/collections.ts';
 
 /** How many more entries a member holds than a reference member did at the same position. */
 export interface DataOffset {

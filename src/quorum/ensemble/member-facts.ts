@@ -2,7 +2,7 @@
  * Describes each member once, as well as the reports allow. The report and `diagnose` show these facts,
  * and the hold and `rollout` use the part that `stop/stop-facts.ts` confirms.
  */
-import { groupBy } from '../../model/collections.ts';
+
 import type {
   EnsembleMember,
   EnsembleView,
@@ -13,6 +13,7 @@ import type { MemberReport } from '../../model/evidence.ts';
 import { holdsShards, type QuorumRule } from '../../model/profile.ts';
 import type { VoterState } from '../../model/vocabulary.ts';
 import { groupVoterWeights, type VoteWeights } from '../../model/vote-weights.ts';
+import { groupBy } from '../../util/pure/collections.ts';
 import { findLeaders } from './leaders.ts';
 import type { VoterList } from './voter-list.ts';
 

@@ -1,8 +1,8 @@
-import { memoizeByObject } from '../../model/collections.ts';
 import type { EnsembleTopology, MemberReachability } from '../../model/ensemble.ts';
-import { formatNameList } from '../../model/lists.ts';
 import type { NameShortener } from '../../model/member-names.ts';
 import type { PeerReachabilityState } from '../../model/vocabulary.ts';
+import { memoizeByObject } from '../../util/pure/collections.ts';
+import { formatNameList } from '../../util/pure/lists.ts';
 import {
   type ConditionTracker,
   hasConditionLasted,

@@ -1,4 +1,3 @@
-import { groupBy } from '../../model/collections.ts';
 import {
   type EnsembleMember,
   type EnsembleProblem,
@@ -7,9 +6,10 @@ import {
   type MemberPairConnection,
   type SidecarRequestResult,
 } from '../../model/ensemble.ts';
-import { formatNameList } from '../../model/lists.ts';
 import { compareNames, createNameShortener } from '../../model/member-names.ts';
 import { needsMajority, type QuorumRule } from '../../model/profile.ts';
+import { groupBy } from '../../util/pure/collections.ts';
+import { formatNameList } from '../../util/pure/lists.ts';
 import type { MemberFacts } from './member-facts.ts';
 import { describePartition, type PartialPartition } from './partition.ts';
 import { type ClusterQuorumState, isRequiredConnectionFailing } from './quorum-model.ts';

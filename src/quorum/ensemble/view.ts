@@ -1,4 +1,3 @@
-import { groupBy } from '../../model/collections.ts';
 import type {
   ConnectionRequirement,
   EnsembleMember,
@@ -14,6 +13,7 @@ import { createMemberReport, selectSharedQuorumFields } from '../../model/member
 import { isPeerPort, type PortSpec, type Profile, type QuorumRule } from '../../model/profile.ts';
 import type { PeerReport, Report } from '../../model/report.ts';
 import type { Address } from '../../model/socket.ts';
+import { groupBy } from '../../util/pure/collections.ts';
 import { createMemberAliasResolver, type MemberAliasResolver } from '../members/name-resolver.ts';
 import { listActingLeaders } from './leaders.ts';
 import { isPeerUnreachable, MAX_MEMBERS_FOR_PAIR_CHECKS } from './partition.ts';

@@ -1,4 +1,3 @@
-import { groupBy } from '../../model/collections.ts';
 import type { Link } from '../../model/link.ts';
 import {
   getElectionPort,
@@ -12,6 +11,7 @@ import {
 import type { PeerReport } from '../../model/report.ts';
 import { includesAllListenersOnPort } from '../../model/socket.ts';
 import type { ServerFault } from '../../model/vocabulary.ts';
+import { groupBy } from '../../util/pure/collections.ts';
 import { getPeerStatusFromConnections, type PeerStatus } from '../connections/connection-status.ts';
 import {
   getConnectionsByPortName,

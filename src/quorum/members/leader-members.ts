@@ -2,10 +2,11 @@
  * Some systems replicate their membership, but only the leader reports it. The leader's sidecar
  * shares that list, and every sidecar keeps the latest one until a leader reports another.
  */
-import { memoizeByObject } from '../../model/collections.ts';
+
 import type { MemberReport, QueryResults } from '../../model/evidence.ts';
 import type { SharedQuorumFields } from '../../model/member-report.ts';
 import type { ServerMember, ServerStatus } from '../../model/server-status.ts';
+import { memoizeByObject } from '../../util/pure/collections.ts';
 
 type SharedMembers = NonNullable<MemberReport['serverMembers']>;
 

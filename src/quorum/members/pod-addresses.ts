@@ -1,4 +1,3 @@
-import { groupBy } from '../../model/collections.ts';
 import type { Observation } from '../../model/observation.ts';
 import { listPeerPorts, type Profile } from '../../model/profile.ts';
 import type { EvaluationSettings } from '../../model/settings.ts';
@@ -11,6 +10,7 @@ import {
   type Socket,
   type SocketTable,
 } from '../../model/socket.ts';
+import { groupBy } from '../../util/pure/collections.ts';
 import { type Member, resolveMembers } from './resolve-members.ts';
 
 // Kubernetes lists only the addresses of a pod's default network in `status.podIPs`, from which the

@@ -1,4 +1,3 @@
-import { memoizeByObject } from '../../model/collections.ts';
 import { stripDomain } from '../../model/member-names.ts';
 import type { DnsAnswer, DnsAnswers } from '../../model/names.ts';
 import { needsMajority, type PortSpec, type Profile } from '../../model/profile.ts';
@@ -9,6 +8,7 @@ import type {
   QuorumVerifier,
 } from '../../model/settings.ts';
 import type { Address } from '../../model/socket.ts';
+import { memoizeByObject } from '../../util/pure/collections.ts';
 
 /** A configured cluster member and its current IP addresses. */
 export interface Member {

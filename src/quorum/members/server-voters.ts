@@ -1,4 +1,3 @@
-import { groupBy, memoizeLast } from '../../model/collections.ts';
 import { getFirstDnsLabel } from '../../model/member-names.ts';
 import type { DnsAnswers } from '../../model/names.ts';
 import type { Observation } from '../../model/observation.ts';
@@ -10,6 +9,7 @@ import type {
   HostName,
 } from '../../model/settings.ts';
 import { groupVoterWeights } from '../../model/vote-weights.ts';
+import { groupBy, memoizeLast } from '../../util/pure/collections.ts';
 import { findLeaderMembers } from './leader-members.ts';
 import {
   findMemberByAddress,

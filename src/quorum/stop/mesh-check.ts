@@ -3,8 +3,6 @@
  * show that, because a proxy applies most configuration changes only to new ones.
  */
 import type { EnvoyPortConfig, EnvoyResponse } from '../../model/evidence.ts';
-import { formatNameList } from '../../model/lists.ts';
-import { AMBIENT_TUNNEL_PORT } from '../../model/mesh-advice.ts';
 import { listPeerPorts, type Profile } from '../../model/profile.ts';
 import {
   blocksStop,
@@ -16,6 +14,8 @@ import {
   passCheck,
 } from '../../model/stop-checks.ts';
 import { getTestedPort } from '../../model/test-connection.ts';
+import { AMBIENT_TUNNEL_PORT } from '../../problems/mesh-advice.ts';
+import { formatNameList } from '../../util/pure/lists.ts';
 import type { StopMember } from './stop-facts.ts';
 import { formatMemberNames, listWorking, type Stop } from './vote-checks.ts';
 

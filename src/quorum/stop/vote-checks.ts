@@ -1,5 +1,5 @@
 /** The checks of a stop that count the remaining members. */
-import { formatNameList } from '../../model/lists.ts';
+
 import { createNameShortener } from '../../model/member-names.ts';
 import { holdsShards, needsMajority } from '../../model/profile.ts';
 import {
@@ -10,6 +10,7 @@ import {
   type OptionalOutcome,
   passCheck,
 } from '../../model/stop-checks.ts';
+import { formatNameList } from '../../util/pure/lists.ts';
 import {
   listApplicableVoterLists,
   listOwnVoterLists,

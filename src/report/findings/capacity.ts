@@ -1,7 +1,6 @@
-import { formatFindingRemedy } from '../../model/finding-remedies.ts';
 import type { Listener } from '../../model/link.ts';
-import { formatNameList, truncateList } from '../../model/lists.ts';
 import type { Socket } from '../../model/socket.ts';
+import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
 import { type ConditionTracker, isOneShotScan } from '../../quorum/conditions.ts';
 import { getSocketAge } from '../../quorum/connections/peer-connections.ts';
 import {
@@ -10,6 +9,7 @@ import {
   isQueueStuck,
 } from '../../quorum/connections/queues.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
+import { formatNameList, truncateList } from '../../util/pure/lists.ts';
 import { formatPeer, formatSocketEvidence } from '../format.ts';
 import {
   type FindingWithoutSeverity,

@@ -1,8 +1,6 @@
-import { formatDuration } from '../../model/duration.ts';
-import { formatFindingRemedy } from '../../model/finding-remedies.ts';
-import { formatNameList, truncateList } from '../../model/lists.ts';
 import type { TroubleshootingAdvice } from '../../model/profile.ts';
-import { VOLUME_REPAIR_HINT } from '../../model/volume-repair.ts';
+import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
+import { VOLUME_REPAIR_HINT } from '../../problems/volume-repair.ts';
 import { isOneShotScan } from '../../quorum/conditions.ts';
 import {
   collectDigestResults,
@@ -13,6 +11,8 @@ import {
 import { hasPeerReports } from '../../quorum/ensemble/member-facts.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { getFreshServerStatus } from '../../quorum/local/server-faults.ts';
+import { formatDuration } from '../../util/pure/duration.ts';
+import { formatNameList, truncateList } from '../../util/pure/lists.ts';
 import { getRequiredDurationMs } from './durations.ts';
 import type { FindingWithoutSeverity } from './finding.ts';
 

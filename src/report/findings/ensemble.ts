@@ -1,9 +1,8 @@
 import type { EnsembleTopology } from '../../model/ensemble.ts';
-import { formatFindingRemedy } from '../../model/finding-remedies.ts';
-import { formatNameList, truncateList } from '../../model/lists.ts';
 import { createNameShortener } from '../../model/member-names.ts';
-import { MESH_HINT_BY_KIND } from '../../model/mesh-advice.ts';
 import type { Profile, TroubleshootingAdvice } from '../../model/profile.ts';
+import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
+import { MESH_HINT_BY_KIND } from '../../problems/mesh-advice.ts';
 import { actsAsLeader, leadsQuorum } from '../../quorum/ensemble/leaders.ts';
 import { isMemberReportingQuorum } from '../../quorum/ensemble/member-facts.ts';
 import { describePartition, type PartialPartition } from '../../quorum/ensemble/partition.ts';
@@ -14,6 +13,7 @@ import {
 } from '../../quorum/ensemble/report-timing.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import type { NetworkIsolationStatus } from '../../quorum/local/isolation.ts';
+import { formatNameList, truncateList } from '../../util/pure/lists.ts';
 import { formatSentence } from '../format.ts';
 import { detectDivergedData } from './divergence.ts';
 import type { CauseAndRemedy, FindingWithoutSeverity, ProblemDetector } from './finding.ts';

@@ -1,10 +1,10 @@
-import { formatFindingRemedy } from '../../model/finding-remedies.ts';
+import type { Finding } from '../../model/report.ts';
+import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
 import {
   FINDING_CODES,
   type FindingCode,
   REDUCED_SEVERITY_BY_FINDING_CODE,
-} from '../../model/findings.ts';
-import type { Finding } from '../../model/report.ts';
+} from '../../problems/findings.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 
 /**

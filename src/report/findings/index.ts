@@ -1,5 +1,5 @@
-import { type FindingCode, hasTrait } from '../../model/findings.ts';
 import type { Finding } from '../../model/report.ts';
+import { type FindingCode, hasTrait } from '../../problems/findings.ts';
 import { isOneShotScan, type TrackedConditionKey } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { detectSlowAmbientElections } from './ambient-elections.ts';

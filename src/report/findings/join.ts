@@ -1,8 +1,7 @@
-import { formatFindingRemedy } from '../../model/finding-remedies.ts';
 import type { Link } from '../../model/link.ts';
-import { formatNameList, truncateList } from '../../model/lists.ts';
 import { getQuorumPort } from '../../model/profile.ts';
 import type { Endpoint } from '../../model/socket.ts';
+import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
 import { isOneShotScan } from '../../quorum/conditions.ts';
 import {
   isConnectionSeenInTwoScans,
@@ -17,6 +16,7 @@ import {
 import { getPeerReport } from '../../quorum/local/peer-report.ts';
 import type { ConfiguredPeer } from '../../quorum/local/quorum-status.ts';
 import { findMemberByAddress } from '../../quorum/members/resolve-members.ts';
+import { formatNameList, truncateList } from '../../util/pure/lists.ts';
 import {
   formatEndpoint,
   formatPeer,

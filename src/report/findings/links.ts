@@ -1,11 +1,10 @@
 import { detectTcpStall } from '../../links/stall.ts';
-import { formatFindingRemedy } from '../../model/finding-remedies.ts';
 import { isLinkEstablished } from '../../model/link.ts';
-import { formatNameList, truncateList } from '../../model/lists.ts';
 import { isPeerPort, requiresConnectionInEachDirection } from '../../model/profile.ts';
 import type { KernelTcpCounters } from '../../model/report.ts';
 import type { Address, Socket } from '../../model/socket.ts';
 import { listTestedPorts } from '../../model/test-connection.ts';
+import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
 import { isOneShotScan, type TrackedConditionKey } from '../../quorum/conditions.ts';
 import type { PeerHeartbeatOutage } from '../../quorum/connections/heartbeat.ts';
 import { listPeersOnUnlistedNetwork } from '../../quorum/connections/other-networks.ts';
@@ -24,6 +23,7 @@ import {
 import { getPeerReport } from '../../quorum/local/peer-report.ts';
 import { type ConfiguredPeer, countMissingVoters } from '../../quorum/local/quorum-status.ts';
 import { countObservers, findFormerAddressOwner } from '../../quorum/members/resolve-members.ts';
+import { formatNameList, truncateList } from '../../util/pure/lists.ts';
 import {
   formatPeer,
   formatPeerConnectionEvidence,

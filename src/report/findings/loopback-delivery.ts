@@ -4,12 +4,11 @@ import type {
   IstioResourceName,
   LoopbackForwardingCause,
 } from '../../model/evidence.ts';
-import { formatFindingRemedy } from '../../model/finding-remedies.ts';
 import type { Listener } from '../../model/link.ts';
-import { formatNameList } from '../../model/lists.ts';
 import { listPeerPorts } from '../../model/profile.ts';
 import type { KernelTcpCounters } from '../../model/report.ts';
 import { isLoopback, isWildcard, type Socket } from '../../model/socket.ts';
+import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
 import {
   getConditionAge,
   hasConditionLasted,
@@ -17,6 +16,7 @@ import {
   type TrackedConditionKey,
 } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
+import { formatNameList } from '../../util/pure/lists.ts';
 import { formatEndpoint, formatSentence, formatSocketEvidence, formatSockets } from '../format.ts';
 import type { CauseAndRemedy, FindingWithoutSeverity } from './finding.ts';
 import { isServerStartingUp } from './grace-period.ts';

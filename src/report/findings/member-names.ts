@@ -1,12 +1,10 @@
-import { formatFindingRemedy } from '../../model/finding-remedies.ts';
 import type { Link } from '../../model/link.ts';
-import { formatNameList, truncateList } from '../../model/lists.ts';
 import { formatPodFqdn, isLocalPodService } from '../../model/names.ts';
-import { formatPolicyCommand } from '../../model/policy-command.ts';
 import { getQuorumPort } from '../../model/profile.ts';
 import { getReadinessOverride } from '../../model/readiness.ts';
-import { quoteShellArgument } from '../../model/shell.ts';
 import type { Address } from '../../model/socket.ts';
+import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
+import { formatPolicyCommand } from '../../problems/policy-command.ts';
 import {
   hasConditionLasted,
   isOneShotScan,
@@ -30,6 +28,8 @@ import {
   type Member,
 } from '../../quorum/members/resolve-members.ts';
 import { findLocalMemberMissingFromDns } from '../../quorum/readiness/evaluate-readiness.ts';
+import { formatNameList, truncateList } from '../../util/pure/lists.ts';
+import { quoteShellArgument } from '../../util/pure/shell.ts';
 import { formatPortNumbersForRole, formatSocketEvidence } from '../format.ts';
 import { getRequiredDurationMs, hasSymptomLasted } from './durations.ts';
 import type { FindingWithoutSeverity, ProblemDetector } from './finding.ts';

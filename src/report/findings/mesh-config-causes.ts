@@ -1,9 +1,9 @@
 /** The descriptions, causes and remedies of the misconfigurations that mesh-config.ts detects. */
 
 import type { EnvoyPortConfig, IstioResourceName } from '../../model/evidence.ts';
-import { formatFindingRemedy } from '../../model/finding-remedies.ts';
-import { formatNameList } from '../../model/lists.ts';
+import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
+import { formatNameList } from '../../util/pure/lists.ts';
 import { formatSentence } from '../format.ts';
 import type { CauseAndRemedy } from './finding.ts';
 import { explainProxyForwardingToLoopback, getEnvoyStatus } from './loopback-delivery.ts';

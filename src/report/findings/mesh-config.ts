@@ -1,8 +1,8 @@
-import { memoizeByObject } from '../../model/collections.ts';
 import type { EnvoyPortConfig } from '../../model/evidence.ts';
-import type { FindingCode } from '../../model/findings.ts';
 import { listPeerPorts } from '../../model/profile.ts';
+import type { FindingCode } from '../../problems/findings.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
+import { memoizeByObject } from '../../util/pure/collections.ts';
 import type { FindingWithoutSeverity } from './finding.ts';
 import {
   buildLoopbackOutageFinding,

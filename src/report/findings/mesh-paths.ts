@@ -1,12 +1,13 @@
 /** Reports what the test connections and the proxy's configuration show about new connections. */
-import { formatFindingRemedy } from '../../model/finding-remedies.ts';
-import { formatNameList } from '../../model/lists.ts';
+
 import { createNameShortener } from '../../model/member-names.ts';
 import type { Report } from '../../model/report.ts';
 import { blocksStop, toCheckResult } from '../../model/stop-checks.ts';
 import { getTestedPort } from '../../model/test-connection.ts';
+import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { checkProxyConfiguration, formatMeshResources } from '../../quorum/stop/mesh-check.ts';
+import { formatNameList } from '../../util/pure/lists.ts';
 import { assignSeveritiesAndSort, type FindingWithoutSeverity } from './finding.ts';
 import { getEnvoyStatus, PROXY_CONFIGURATION_EVIDENCE } from './loopback-delivery.ts';
 import { detectMeshMisconfigurations } from './mesh-config.ts';

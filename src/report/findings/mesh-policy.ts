@@ -1,9 +1,9 @@
-import { groupBy } from '../../model/collections.ts';
 import type { PolicyDenial } from '../../model/evidence.ts';
-import { formatFindingRemedy } from '../../model/finding-remedies.ts';
-import { formatNameList } from '../../model/lists.ts';
 import { listPeerPorts } from '../../model/profile.ts';
+import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
+import { groupBy } from '../../util/pure/collections.ts';
+import { formatNameList } from '../../util/pure/lists.ts';
 import type { CauseAndRemedy, FindingWithoutSeverity } from './finding.ts';
 import { hasOutageExceededGracePeriod } from './grace-period.ts';
 import { getEnvoyStatus, PROXY_CONFIGURATION_EVIDENCE } from './loopback-delivery.ts';

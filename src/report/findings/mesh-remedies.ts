@@ -1,4 +1,4 @@
-import { AMBIENT_TUNNEL_PORT } from '../../model/mesh-advice.ts';
+import { AMBIENT_TUNNEL_PORT } from '../../problems/mesh-advice.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { formatPeerPorts, formatSentence } from '../format.ts';
 

@@ -1,11 +1,11 @@
-import { formatFindingRemedy } from '../../model/finding-remedies.ts';
 import type { MeshKind } from '../../model/link.ts';
-import { formatNameList, truncateList } from '../../model/lists.ts';
 import { listPeerPorts } from '../../model/profile.ts';
 import { isLoopback } from '../../model/socket.ts';
+import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
 import type { TrackedConditionKey } from '../../quorum/conditions.ts';
 import { isConnectionSeenInTwoScans } from '../../quorum/connections/peer-connections.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
+import { formatNameList, truncateList } from '../../util/pure/lists.ts';
 import {
   formatPeer,
   formatPeerConnectionEvidence,

@@ -1,12 +1,12 @@
 /** Detects servers that should be one ensemble, but accept writes independently of each other. */
 
-import { formatFindingRemedy } from '../../model/finding-remedies.ts';
-import { formatNameList } from '../../model/lists.ts';
+import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
 import { isOneShotScan, type TrackedConditionKey } from '../../quorum/conditions.ts';
 import { actsAsLeader } from '../../quorum/ensemble/leaders.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { findRivalWriters, readWriterClaim } from '../../quorum/local/rival-writers.ts';
 import { getFreshServerStatus } from '../../quorum/local/server-faults.ts';
+import { formatNameList } from '../../util/pure/lists.ts';
 import { hasSymptomLasted } from './durations.ts';
 import type { FindingWithoutSeverity } from './finding.ts';
 

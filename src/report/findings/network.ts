@@ -1,7 +1,6 @@
 import { detectTcpStall } from '../../links/stall.ts';
-import { formatFindingRemedy } from '../../model/finding-remedies.ts';
-import { formatNameList, truncateList } from '../../model/lists.ts';
 import { formatFourTuple, type Socket } from '../../model/socket.ts';
+import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
 import {
   getConditionAge,
   isOneShotScan,
@@ -14,6 +13,7 @@ import {
   type RecentTraffic,
 } from '../../quorum/connections/traffic.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
+import { formatNameList, truncateList } from '../../util/pure/lists.ts';
 import { formatPeer, formatSockets } from '../format.ts';
 import type { FindingWithoutSeverity, ProblemDetector } from './finding.ts';
 

@@ -1,5 +1,5 @@
-import { hasTrait } from '../../model/findings.ts';
 import type { NodeLoad } from '../../model/report.ts';
+import { hasTrait } from '../../problems/findings.ts';
 import type { FindingWithoutSeverity } from './finding.ts';
 
 /**

@@ -1,6 +1,4 @@
-import { groupBy } from '../../model/collections.ts';
 import type { Link } from '../../model/link.ts';
-import { formatNameList } from '../../model/lists.ts';
 import { getElectionPort, requiresConnectionInEachDirection } from '../../model/profile.ts';
 import type { Endpoint } from '../../model/socket.ts';
 import { getConditionAge, type TrackedConditionKey } from '../../quorum/conditions.ts';
@@ -9,6 +7,8 @@ import type { Evaluation } from '../../quorum/evaluation.ts';
 import { getPeerReport } from '../../quorum/local/peer-report.ts';
 import type { ConfiguredPeer } from '../../quorum/local/quorum-status.ts';
 import { findMemberByAddress } from '../../quorum/members/resolve-members.ts';
+import { groupBy } from '../../util/pure/collections.ts';
+import { formatNameList } from '../../util/pure/lists.ts';
 
 /**
  * Counts the peers that have an established connection. If a mesh proxy hides the source addresses,

@@ -1,8 +1,4 @@
 import { MESH_REDIRECT_PORTS } from '../../links/mesh.ts';
-import { formatFindingRemedy } from '../../model/finding-remedies.ts';
-import { type FindingCode, listFindingCodes } from '../../model/findings.ts';
-import { formatNameList } from '../../model/lists.ts';
-import { MESH_HINT_BY_KIND, MESH_HINTS } from '../../model/mesh-advice.ts';
 import {
   getElectionPort,
   listPeerPorts,
@@ -15,12 +11,16 @@ import {
   isMeshProxySourceAddress,
   type Socket,
 } from '../../model/socket.ts';
+import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
+import { type FindingCode, listFindingCodes } from '../../problems/findings.ts';
+import { MESH_HINT_BY_KIND, MESH_HINTS } from '../../problems/mesh-advice.ts';
 import {
   isConnectionSeenInTwoScans,
   isPendingConnect,
 } from '../../quorum/connections/peer-connections.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { getPeerReport } from '../../quorum/local/peer-report.ts';
+import { formatNameList } from '../../util/pure/lists.ts';
 import { formatEndpoint, formatPeer, formatPeerPorts } from '../format.ts';
 import { detectFormerVoters } from './failover.ts';
 import {

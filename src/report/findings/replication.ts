@@ -1,9 +1,9 @@
-import { formatDuration } from '../../model/duration.ts';
-import { formatFindingRemedy } from '../../model/finding-remedies.ts';
-import { formatNameList } from '../../model/lists.ts';
+import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
 import type { TrackedConditionKey } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { getFreshServerStatus } from '../../quorum/local/server-faults.ts';
+import { formatDuration } from '../../util/pure/duration.ts';
+import { formatNameList } from '../../util/pure/lists.ts';
 import { formatPeerConnectionEvidence } from '../format.ts';
 import { hasSymptomLasted } from './durations.ts';
 import type { CauseAndRemedy, FindingWithoutSeverity, ProblemDetector } from './finding.ts';

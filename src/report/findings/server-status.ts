@@ -1,9 +1,9 @@
 import type { ServerMode } from '../../model/evidence.ts';
-import { formatFindingRemedy } from '../../model/finding-remedies.ts';
-import type { FindingCode } from '../../model/findings.ts';
 import type { Observation } from '../../model/observation.ts';
 import type { ServerStatus } from '../../model/server-status.ts';
 import { formatRole, type MemberRole } from '../../model/vocabulary.ts';
+import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
+import type { FindingCode } from '../../problems/findings.ts';
 import { isOneShotScan } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { toInQuorumFlag } from '../../quorum/local/in-quorum.ts';

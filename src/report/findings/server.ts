@@ -1,12 +1,12 @@
-import { formatDuration } from '../../model/duration.ts';
-import { formatFindingRemedy } from '../../model/finding-remedies.ts';
-import { formatNameList } from '../../model/lists.ts';
 import { isPeerPort, type PortSpec } from '../../model/profile.ts';
 import { formatOwner, isLoopback, isWildcard } from '../../model/socket.ts';
+import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
 import { hasConditionLasted } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { getListenerState } from '../../quorum/local/in-quorum.ts';
 import { listRequiredPorts } from '../../quorum/members/resolve-members.ts';
+import { formatDuration } from '../../util/pure/duration.ts';
+import { formatNameList } from '../../util/pure/lists.ts';
 import { formatPortNumbersForRole, formatSocketEvidence, formatSockets } from '../format.ts';
 import {
   type FindingWithoutSeverity,

@@ -2,12 +2,13 @@
  * Reports the lasting states of the server that hold a stop. Such a state also keeps the ensemble from
  * surviving a crash, so it must be visible before anyone asks to stop a pod.
  */
-import { formatFindingRemedy } from '../../model/finding-remedies.ts';
-import { formatNameList } from '../../model/lists.ts';
+
 import type { ServerStatus } from '../../model/server-status.ts';
+import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
 import { isOneShotScan, type TrackedConditionKey } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { getFreshServerStatus } from '../../quorum/local/server-faults.ts';
+import { formatNameList } from '../../util/pure/lists.ts';
 import { formatPeer } from '../format.ts';
 import type { FindingWithoutSeverity } from './finding.ts';
 

@@ -1,10 +1,11 @@
 /** Detects a leader whose connections contradict its member list. */
-import { formatFindingRemedy } from '../../model/finding-remedies.ts';
+
 import type { Link } from '../../model/link.ts';
-import { formatNameList } from '../../model/lists.ts';
+import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
 import { getConnectionsByPortName } from '../../quorum/connections/peer-connections.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { findMemberByAddress } from '../../quorum/members/resolve-members.ts';
+import { formatNameList } from '../../util/pure/lists.ts';
 import { formatSocketEvidence } from '../format.ts';
 import type { FindingWithoutSeverity } from './finding.ts';
 

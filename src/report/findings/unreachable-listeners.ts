@@ -1,7 +1,6 @@
 /** Finds the peer ports that are bound to an address that the other members do not dial. */
-import { formatFindingRemedy } from '../../model/finding-remedies.ts';
+
 import { isLinkEstablished, type Link, type Listener } from '../../model/link.ts';
-import { formatNameList } from '../../model/lists.ts';
 import { isPeerPort, type PortSpec } from '../../model/profile.ts';
 import {
   type Address,
@@ -10,9 +9,11 @@ import {
   isIPv6,
   isLoopback,
 } from '../../model/socket.ts';
+import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
 import { isOneShotScan } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { findMemberByAddress } from '../../quorum/members/resolve-members.ts';
+import { formatNameList } from '../../util/pure/lists.ts';
 import { formatSocketEvidence } from '../format.ts';
 import type { FindingWithoutSeverity } from './finding.ts';
 import { isInStartupOrElectionGracePeriod } from './grace-period.ts';

@@ -1,7 +1,8 @@
 /** Detects that the node's proxy of Istio's ambient mode is gone or hung. Both look like a network fault. */
-import { formatFindingRemedy } from '../../model/finding-remedies.ts';
-import { AMBIENT_TUNNEL_PORT } from '../../model/mesh-advice.ts';
+
 import type { Socket } from '../../model/socket.ts';
+import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
+import { AMBIENT_TUNNEL_PORT } from '../../problems/mesh-advice.ts';
 import {
   hasConditionLasted,
   isOneShotScan,

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { readLogLines } from '../../../src/cli/logs/lines.ts';
 import { createLogScanner } from '../../../src/cli/logs/scanner.ts';
-import { VOLUME_REPAIR_HINT } from '../../../src/model/volume-repair.ts';
+import { VOLUME_REPAIR_HINT } from '../../../src/problems/volume-repair.ts';
 import { PROFILES } from '../../../src/profiles/index.ts';
 import { ZOOKEEPER_LOG_RULES } from '../../../src/profiles/logs/zookeeper.ts';
 import { LOG_FIXTURES, readLogFixture } from '../inspection/fake-cluster.ts';

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { advisesChangingData } from '../../../src/cli/inspection/analyze/causes/volume-causes.ts';
 import { createDiagnosedProblem } from '../../../src/cli/inspection/analyze/evaluate-member.ts';
 import type { LogSignature } from '../../../src/model/log-schema.ts';
-import { VOLUME_REPAIR_HINT } from '../../../src/model/volume-repair.ts';
+import { VOLUME_REPAIR_HINT } from '../../../src/problems/volume-repair.ts';
 import { PROFILES } from '../../../src/profiles/index.ts';
 
 function changesData(fields: Pick<LogSignature, 'remedy' | 'changesData'>): boolean {

@@ -5,7 +5,7 @@ import {
   formatPolicyCommand,
   formatPolicyName,
   formatPolicyRemoval,
-} from '../../../src/model/policy-command.ts';
+} from '../../../src/problems/policy-command.ts';
 import { eventually } from '../../support/eventually.ts';
 import { clusterCase } from '../harness/case.ts';
 import { diagnose, START_MS, waitForHealthyDiagnosis, ZOOKEEPER } from '../harness/diagnosing.ts';

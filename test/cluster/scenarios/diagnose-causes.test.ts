@@ -1,7 +1,7 @@
 // Breaks a ZooKeeper without a probe in everyday ways, and checks that the first screen names the cause and the fix.
 import assert from 'node:assert/strict';
 import { before } from 'node:test';
-import { SYMPTOMS_HEADING } from '../../../src/model/finding-groups.ts';
+import { SYMPTOMS_HEADING } from '../../../src/problems/finding-groups.ts';
 import { eventually } from '../../support/eventually.ts';
 import { clusterCase } from '../harness/case.ts';
 import { diagnose, HEALTHY, START_MS, waitForFirstLine, ZOOKEEPER } from '../harness/diagnosing.ts';

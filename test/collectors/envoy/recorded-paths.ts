@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { PROXY_REQUEST_LIMITS } from '../../../src/collectors/bounded.ts';
 import { type EnvoyAdminQueryOptions, queryEnvoy } from '../../../src/collectors/envoy/admin.ts';
-import { getField } from '../../../src/model/json-fields.ts';
+import { getField } from '../../../src/util/pure/json-fields.ts';
 import { startFakeAdmin, type TestCleanup } from './fake-admin.ts';
 import { readEnvoyFixture } from './fixture.ts';
 

@@ -1,5 +1,5 @@
 /** Turns what a sidecar sees into its series. The timers are the product's own. */
-import { listFindingCodes } from '../../../src/model/findings.ts';
+import { listFindingCodes } from '../../../src/problems/findings.ts';
 import {
   IDLE_OUTAGE_TIMER,
   isOutage,

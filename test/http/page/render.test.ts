@@ -8,7 +8,7 @@ import {
   MEMBER_STATUSES,
 } from '../../../src/http/page/timeline.ts';
 import type { PageState } from '../../../src/http/page/view.ts';
-import { FINDING_CODES, type FindingCode } from '../../../src/model/findings.ts';
+import { FINDING_CODES, type FindingCode } from '../../../src/problems/findings.ts';
 import { zookeeper } from '../../../src/profiles/zookeeper.ts';
 import { buildEnsembleView } from '../../../src/quorum/ensemble/view.ts';
 import { answered } from '../../report/captured-ensemble.ts';

@@ -8,7 +8,7 @@ import { STATUS_PAGE_SECTIONS } from '../../../src/http/page/render.ts';
 import { createPageRouter } from '../../../src/http/page/router.ts';
 import { STREAM_LIMITS, type StreamLimits } from '../../../src/http/page/stream.ts';
 import { createRunbookRouter } from '../../../src/http/runbook/router.ts';
-import { FINDING_CODES } from '../../../src/model/findings.ts';
+import { FINDING_CODES } from '../../../src/problems/findings.ts';
 import { createFakePageView, type FakeView } from './fake-view.ts';
 import { createPageState, STATES } from './states.ts';
 

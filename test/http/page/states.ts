@@ -11,8 +11,8 @@ import type {
   EnsembleView,
   MemberPairConnection,
 } from '../../../src/model/ensemble.ts';
-import type { FindingCode } from '../../../src/model/findings.ts';
 import type { Check, Finding, PeerReport, PortReport, Report } from '../../../src/model/report.ts';
+import type { FindingCode } from '../../../src/problems/findings.ts';
 import { zookeeper } from '../../../src/profiles/zookeeper.ts';
 import { summarizeEnsembleHealth } from '../../../src/quorum/ensemble/summary.ts';
 import { buildEnsembleView } from '../../../src/quorum/ensemble/view.ts';

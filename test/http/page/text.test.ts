@@ -6,8 +6,8 @@ import {
   formatClockTime,
   formatHealthHeadline,
 } from '../../../src/http/page/text.ts';
-import { formatDuration } from '../../../src/model/duration.ts';
 import { createNameShortener, getFirstDnsLabel } from '../../../src/model/member-names.ts';
+import { formatDuration } from '../../../src/util/pure/duration.ts';
 import { createPageState, STATES } from './states.ts';
 
 test('durations have at most two units', () => {

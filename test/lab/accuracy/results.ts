@@ -1,5 +1,5 @@
-import { groupFindingsByCause } from '../../../src/model/finding-groups.ts';
 import type { Report } from '../../../src/model/report.ts';
+import { groupFindingsByCause } from '../../../src/problems/finding-groups.ts';
 import type { Sampler } from './sampler.ts';
 import {
   drawTimeline,

@@ -8,7 +8,7 @@ import type { TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import * as z from 'zod';
 import type { KubectlResult } from '../../../src/cli/kubernetes/kubectl.ts';
-import { quoteShellArgument } from '../../../src/model/shell.ts';
+import { quoteShellArgument } from '../../../src/util/pure/shell.ts';
 import { fakeKubectlGet } from '../../cli/inspection/fake-cluster.ts';
 import { forwardToNamespace, runInNamespace } from './diagnose-kubectl.ts';
 import type { Member } from './members.ts';

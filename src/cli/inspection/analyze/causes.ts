@@ -1,6 +1,6 @@
 /** Runs every finder of causes, and passes the results to the ranking. */
 
-import { hasRole } from '../../../model/findings.ts';
+import { hasRole } from '../../../problems/findings.ts';
 import { findDeniedPeerPorts, findFailedZtunnels } from './causes/ambient-causes.ts';
 import { findClientServiceFaults } from './causes/client-service-causes.ts';
 import { findDivergedData } from './causes/divergence-causes.ts';

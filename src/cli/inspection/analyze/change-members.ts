@@ -1,5 +1,5 @@
 /** Decides which members count as failing and as working if a change is suspected. */
-import { hasRole } from '../../../model/findings.ts';
+import { hasRole } from '../../../problems/findings.ts';
 import type { ChangeHistory } from '../collect/change-history.ts';
 import { isContainerFailing } from './containers.ts';
 import {

@@ -3,7 +3,7 @@
  * strong evidence: it follows a confirmed cause, but precedes suspicions and repairs to the data. A change that
  * only coincides in time ranks below every cause that names a fault, and is a note beside an observed one.
  */
-import { hasRole, hasTrait } from '../../../model/findings.ts';
+import { hasRole, hasTrait } from '../../../problems/findings.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
 import { KEEP_OUTDATED_PODS_ADVICE } from '../checks/resource-checks.ts';
 import type { CollectedEnsembleData } from '../collect/collection.ts';

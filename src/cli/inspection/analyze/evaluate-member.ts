@@ -1,6 +1,5 @@
 import type { DataReading } from '../../../model/data-readings.ts';
 import type { MemberReport, QueryResults } from '../../../model/evidence.ts';
-import { getProblemDefinition } from '../../../model/findings.ts';
 import type { Observation } from '../../../model/observation.ts';
 import type { Profile } from '../../../model/profile.ts';
 import { getQuorumPort } from '../../../model/profile.ts';
@@ -8,6 +7,7 @@ import type { Report } from '../../../model/report.ts';
 import type { ServerStatus } from '../../../model/server-status.ts';
 import type { Ensemble, EvaluationSettings } from '../../../model/settings.ts';
 import { formatFourTuple, type Socket } from '../../../model/socket.ts';
+import { getProblemDefinition } from '../../../problems/findings.ts';
 import { leadsQuorum } from '../../../quorum/ensemble/leaders.ts';
 import type { VoterList } from '../../../quorum/ensemble/voter-list.ts';
 import { STATE_BEFORE_FIRST_SCAN } from '../../../quorum/state.ts';

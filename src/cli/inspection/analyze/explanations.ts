@@ -1,4 +1,4 @@
-import { groupBy } from '../../../model/collections.ts';
+import { groupBy } from '../../../util/pure/collections.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
 import type { LogErrorMatch } from '../../logs/scanner.ts';
 import { createDiagnosedProblem } from './evaluate-member.ts';

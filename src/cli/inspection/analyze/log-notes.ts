@@ -1,5 +1,5 @@
-import { formatRemedy } from '../../../model/cause-remedies.ts';
 import { isOutage } from '../../../model/log-schema.ts';
+import { formatRemedy } from '../../../problems/cause-remedies.ts';
 import { findLevel, isRoutineLevel } from '../../logs/line-kinds.ts';
 import type { ServerLog } from '../../logs/sources.ts';
 import { removeNumbers } from '../../logs/tail.ts';

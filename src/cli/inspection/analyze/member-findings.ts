@@ -1,8 +1,8 @@
 /** Combines the findings of `diagnose` with those of the installed sidecars. */
 
 import type { EnvoyPortConfig } from '../../../model/evidence.ts';
-import { hasTrait } from '../../../model/findings.ts';
 import { listPeerPorts, type Profile } from '../../../model/profile.ts';
+import { hasTrait } from '../../../problems/findings.ts';
 import { PROXY_CONFIGURATION_EVIDENCE } from '../../../report/findings/loopback-delivery.ts';
 import type { ReportedFinding } from '../collect/sidecar-findings.ts';
 import { listFindingsWithDialedAddresses } from './dialed-addresses.ts';

@@ -1,12 +1,12 @@
 /** Fits the general advice about a mesh to the resources and the mode that `diagnose` has seen. */
 
-import { formatRemedy } from '../../../model/cause-remedies.ts';
-import { formatNameList } from '../../../model/lists.ts';
+import { formatRemedy } from '../../../problems/cause-remedies.ts';
 import {
   AMBIENT_TUNNEL_ADVICE,
   AMBIENT_TUNNEL_PORT,
   MESH_HINT_BY_KIND,
-} from '../../../model/mesh-advice.ts';
+} from '../../../problems/mesh-advice.ts';
+import { formatNameList } from '../../../util/pure/lists.ts';
 import { ISTIO_ROOT_NAMESPACE } from '../../kubernetes/traffic-resources.ts';
 import { createResourceFinding } from '../checks/resource-finding.ts';
 import type { KubernetesResourceProblem, MeshResources } from '../collect/collection.ts';

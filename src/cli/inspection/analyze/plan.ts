@@ -1,6 +1,6 @@
 /** Reduces the remedies of a diagnosis to one plan, because steps for different causes can undo each other. */
 
-import { hasTrait } from '../../../model/findings.ts';
+import { hasTrait } from '../../../problems/findings.ts';
 import { isChange } from './change-ranking.ts';
 import type { AnalysisContext } from './evaluate-member.ts';
 import { deferRemedy, isWarningOrCritical, mayDiscardWrites, shareMember } from './ranking.ts';

@@ -1,7 +1,7 @@
 /** Explains how to repair a sidecar that an admission policy added, which no template change can do. */
 
-import { formatPolicyName } from '../../../model/policy-command.ts';
-import { quoteShellArgument } from '../../../model/shell.ts';
+import { formatPolicyName } from '../../../problems/policy-command.ts';
+import { quoteShellArgument } from '../../../util/pure/shell.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
 import { CONTAINER_NAME } from '../../kubernetes/pods.ts';
 import { REPLACE_POD_ADVICE } from './causes/pod-causes.ts';

@@ -2,7 +2,7 @@
  * Ranks causes by their evidence: first a risk of losing data, then what is observed now, and then what was only
  * logged or inferred. `change-ranking.ts` adds the changes, of which those that only coincide in time come last.
  */
-import { hasRole, hasTrait } from '../../../model/findings.ts';
+import { hasRole, hasTrait } from '../../../problems/findings.ts';
 import { type AnalysisContext, isMemberDown } from './evaluate-member.ts';
 import type { DiagnosedProblem } from './schema.ts';
 

@@ -1,14 +1,14 @@
 /** Carries the outages that page into the diagnosis, so that the page and `diagnose` name the same reason. */
 
-import { formatRemedy } from '../../../model/cause-remedies.ts';
-import { FINDING_CODES } from '../../../model/findings.ts';
+import { findRefusal } from '../../../model/server-status.ts';
+import { formatRemedy } from '../../../problems/cause-remedies.ts';
+import { FINDING_CODES } from '../../../problems/findings.ts';
 import {
   OUTAGE_REASON_DESCRIPTIONS,
   OUTAGE_REASONS,
   type OutageReason,
-} from '../../../model/outage-reasons.ts';
-import { fillInRemedy } from '../../../model/remedy.ts';
-import { findRefusal } from '../../../model/server-status.ts';
+} from '../../../problems/outage-reasons.ts';
+import { fillInRemedy } from '../../../problems/remedy.ts';
 import { SYSTEM_OUTAGE_REMEDIES } from '../../../profiles/outage-remedies.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
 import type { ReportedFinding } from '../collect/sidecar-findings.ts';

@@ -1,5 +1,5 @@
 /** Explains how to revert a change without stopping a member that the quorum needs. */
-import { quoteShellArgument } from '../../../model/shell.ts';
+import { quoteShellArgument } from '../../../util/pure/shell.ts';
 import type { ObjectOwner } from '../collect/change-history.ts';
 import type { ChangeContext, ComparedMember } from './change-members.ts';
 

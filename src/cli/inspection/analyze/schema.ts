@@ -4,8 +4,8 @@ import { ensembleDocumentSchema } from '../../../model/ensemble-schema.ts';
 import { MESH_KINDS } from '../../../model/link.ts';
 import { reportSchema } from '../../../model/report-schema.ts';
 import { REPLICATION_ROLES } from '../../../model/server-status.ts';
-import { SEVERITIES } from '../../../model/severity.ts';
 import type { Immutable } from '../../../model/vocabulary.ts';
+import { SEVERITIES } from '../../../problems/severity.ts';
 
 const text = z.string();
 const nullableText = text.nullable();

@@ -3,8 +3,8 @@ import {
   formatPolicyCommand,
   formatPolicyName,
   formatPolicyRemoval,
-} from '../../../model/policy-command.ts';
-import { quoteShellArgument } from '../../../model/shell.ts';
+} from '../../../problems/policy-command.ts';
+import { quoteShellArgument } from '../../../util/pure/shell.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
 import type { CollectedEnsembleData } from '../collect/collection.ts';
 import { REPLACE_POD_ADVICE } from './causes/pod-causes.ts';

@@ -1,9 +1,10 @@
 /** Tests the causes that the finders have inferred against what the pods and servers show directly. */
-import { getProblemDefinition, hasRole } from '../../../model/findings.ts';
+
 import { listPeerPorts } from '../../../model/profile.ts';
-import { quoteShellArgument } from '../../../model/shell.ts';
 import { type Address, acceptsConnectionsAt, type Socket } from '../../../model/socket.ts';
-import { VOLUME_REPAIR_HINT } from '../../../model/volume-repair.ts';
+import { getProblemDefinition, hasRole } from '../../../problems/findings.ts';
+import { VOLUME_REPAIR_HINT } from '../../../problems/volume-repair.ts';
+import { quoteShellArgument } from '../../../util/pure/shell.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
 import { advisesChangingData } from './causes/volume-causes.ts';
 import {

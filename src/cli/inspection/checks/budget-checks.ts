@@ -1,4 +1,4 @@
-import { formatRemedy } from '../../../model/cause-remedies.ts';
+import { formatRemedy } from '../../../problems/cause-remedies.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
 import {
   computeEvictionAllowance,

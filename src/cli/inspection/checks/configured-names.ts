@@ -1,7 +1,7 @@
 import { isIP } from 'node:net';
-import { formatRemedy } from '../../../model/cause-remedies.ts';
 import { listPeerPorts } from '../../../model/profile.ts';
-import { quoteShellArgument } from '../../../model/shell.ts';
+import { formatRemedy } from '../../../problems/cause-remedies.ts';
+import { quoteShellArgument } from '../../../util/pure/shell.ts';
 import { sanitizeLine } from '../../../util/terminal.ts';
 import { listLongRunningContainers, summarizeContainer } from '../../kubernetes/pods.ts';
 import type { ClusterResources } from '../collect/cluster-resources.ts';

@@ -1,6 +1,7 @@
 /** Finds members that cannot connect to the others, because Istio requires mutual TLS and they have no proxy. */
-import { formatRemedy } from '../../../model/cause-remedies.ts';
+
 import { isPeerPort } from '../../../model/profile.ts';
+import { formatRemedy } from '../../../problems/cause-remedies.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
 import { matchesSelector } from '../../kubernetes/label-selector.ts';
 import { findProxyBypass, hasIstioProxy, isAmbientPod } from '../../kubernetes/mesh-redirection.ts';

@@ -1,5 +1,5 @@
-import { formatRemedy } from '../../../model/cause-remedies.ts';
 import { isPeerPort } from '../../../model/profile.ts';
+import { formatRemedy } from '../../../problems/cause-remedies.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
 import type { KubernetesResourceProblem } from '../collect/collection.ts';
 import type { PortDifference } from '../collect/ports-in-use.ts';

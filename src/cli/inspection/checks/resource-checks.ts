@@ -1,5 +1,5 @@
-import { formatRemedy } from '../../../model/cause-remedies.ts';
-import { quoteShellArgument } from '../../../model/shell.ts';
+import { formatRemedy } from '../../../problems/cause-remedies.ts';
+import { quoteShellArgument } from '../../../util/pure/shell.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
 import { resolvePodCount } from '../../kubernetes/disruption-budget.ts';
 import { formatFieldManagerFlag } from '../../kubernetes/field-manager.ts';

@@ -1,4 +1,4 @@
-import { getProblemDefinition } from '../../../model/findings.ts';
+import { getProblemDefinition } from '../../../problems/findings.ts';
 import type { KubernetesResourceProblem } from '../collect/collection.ts';
 
 /**

@@ -1,7 +1,7 @@
-import { formatRemedy } from '../../../model/cause-remedies.ts';
 import { isPeerPort, type Profile } from '../../../model/profile.ts';
-import { quoteShellArgument } from '../../../model/shell.ts';
+import { formatRemedy } from '../../../problems/cause-remedies.ts';
 import { hasServiceLookupInImage } from '../../../profiles/detect.ts';
+import { quoteShellArgument } from '../../../util/pure/shell.ts';
 import { joinWithAnd, sanitizeLine } from '../../../util/terminal.ts';
 import { formatFieldManagerFlag } from '../../kubernetes/field-manager.ts';
 import { matchesSelector } from '../../kubernetes/label-selector.ts';

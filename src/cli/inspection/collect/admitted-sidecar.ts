@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { parseCount } from '../../../model/numbers.ts';
+import { parseCount } from '../../../util/pure/numbers.ts';
 import { sanitizeLine } from '../../../util/terminal.ts';
 import type { Kubectl } from '../../kubernetes/kubectl.ts';
 import type { ContainerObject, PodObject, StatefulSetObject } from '../../kubernetes/objects.ts';

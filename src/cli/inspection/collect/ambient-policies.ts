@@ -1,7 +1,8 @@
 /** Checks whether the policies let every member open new connections to every other one in ambient mode. */
-import { formatNameList } from '../../../model/lists.ts';
-import type { Match } from '../../../model/match.ts';
-import { AMBIENT_TUNNEL_PORT } from '../../../model/mesh-advice.ts';
+
+import { AMBIENT_TUNNEL_PORT } from '../../../problems/mesh-advice.ts';
+import { formatNameList } from '../../../util/pure/lists.ts';
+import type { Match } from '../../../util/pure/match.ts';
 import { sanitizeLine } from '../../../util/terminal.ts';
 import {
   type AuthorizationPolicy,

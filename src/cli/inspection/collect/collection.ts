@@ -9,8 +9,8 @@ import {
   srvrResponseSchema,
 } from '../../../model/evidence-schema.ts';
 import { serverStatusSchema } from '../../../model/server-status-schema.ts';
-import { SEVERITIES } from '../../../model/severity.ts';
 import type { Immutable } from '../../../model/vocabulary.ts';
+import { SEVERITIES } from '../../../problems/severity.ts';
 import { changeHistorySchema } from './change-history.ts';
 import { logResultSchema } from './log-result.ts';
 import { reportedFindingsSchema } from './sidecar-findings.ts';

@@ -3,7 +3,7 @@ import { mkdir, readdir, realpath, writeFile } from 'node:fs/promises';
 import { dirname, join, sep } from 'node:path';
 import { parseBoundedJson } from '../../../collectors/bounded.ts';
 import { quote, UsageError } from '../../../config/usage-error.ts';
-import { getErrorCode, getErrorMessage } from '../../../model/errors.ts';
+import { getErrorCode, getErrorMessage } from '../../../util/pure/errors.ts';
 import { readBytes } from '../../../util/regular-file.ts';
 import { sanitizeLine } from '../../../util/terminal.ts';
 import { maskUrlPasswords } from '../../../util/url-passwords.ts';

@@ -1,4 +1,4 @@
-import { getErrorMessage } from '../../../model/errors.ts';
+import { getErrorMessage } from '../../../util/pure/errors.ts';
 import { sanitizeLine } from '../../../util/terminal.ts';
 
 /** Receives one message for each piece of data that could not be collected. */

@@ -1,6 +1,6 @@
 import { UsageError } from '../../../config/usage-error.ts';
 import { compareNames } from '../../../model/member-names.ts';
-import { quoteShellArgument } from '../../../model/shell.ts';
+import { quoteShellArgument } from '../../../util/pure/shell.ts';
 import { getObjects, type Kubectl, type KubectlGetFailure } from '../../kubernetes/kubectl.ts';
 import {
   type ConfigMapObject,

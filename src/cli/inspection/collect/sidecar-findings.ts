@@ -1,7 +1,7 @@
 /** Validates the findings in a sidecar's report, which is untrusted and may come from any release. */
 import * as z from 'zod';
-import { SEVERITIES } from '../../../model/severity.ts';
 import type { Immutable } from '../../../model/vocabulary.ts';
+import { SEVERITIES } from '../../../problems/severity.ts';
 import { sanitizeLine } from '../../../util/terminal.ts';
 
 const MAX_FINDINGS = 32;

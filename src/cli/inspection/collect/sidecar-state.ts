@@ -1,8 +1,8 @@
 /** Reads what only a sidecar knows: the outages that page, and the member's past. The input is untrusted. */
 import * as z from 'zod';
-import { getField, getList } from '../../../model/json-fields.ts';
 import { SERVER_STATES } from '../../../model/server-status.ts';
 import type { Immutable } from '../../../model/vocabulary.ts';
+import { getField, getList } from '../../../util/pure/json-fields.ts';
 import { reportedCodeSchema } from './sidecar-findings.ts';
 
 const reason = reportedCodeSchema.optional().catch(undefined);

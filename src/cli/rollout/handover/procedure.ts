@@ -1,6 +1,6 @@
 /** Describes how a system moves the role of a primary data server to a replica. */
 import type { ServerTarget } from '../../../collectors/server/connection.ts';
-import type { RolloutRisk } from '../../../model/rollout-risks.ts';
+import type { RolloutRisk } from '../../../problems/rollout-risks.ts';
 import type { RiskAcceptance } from '../risks.ts';
 
 /** The `partner` of a handover is the server that carries it out: the replica itself, or a voter. */

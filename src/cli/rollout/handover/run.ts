@@ -1,6 +1,6 @@
 /** Carries out a handover through kubectl, or writes the command with which a person can. */
 import { SERVER_REQUEST_LIMITS } from '../../../collectors/bounded.ts';
-import { quoteShellArgument } from '../../../model/shell.ts';
+import { quoteShellArgument } from '../../../util/pure/shell.ts';
 import { findDataContainer } from '../../inspection/collect/pod-details.ts';
 import { SERVER_TIMEOUT_MS } from '../../inspection/collect/query-pod.ts';
 import type { DataCollectionDependencies } from '../../inspection/collect/read-pod.ts';

@@ -1,6 +1,6 @@
 /** Finds the rules that can treat the user's dry run differently from the StatefulSet controller's request. */
 import * as z from 'zod';
-import { formatNameList } from '../../../model/lists.ts';
+import { formatNameList } from '../../../util/pure/lists.ts';
 import { sanitizeLine } from '../../../util/terminal.ts';
 import { getObjects, type Kubectl } from '../../kubernetes/kubectl.ts';
 import type { PodObject } from '../../kubernetes/objects.ts';

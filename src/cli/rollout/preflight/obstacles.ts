@@ -3,7 +3,7 @@
  * repeats the checks of the new pod before each eviction, and those in `refusals.ts` run before every step.
  */
 
-import { formatPolicyCommand, formatPolicyRemoval } from '../../../model/policy-command.ts';
+import { formatPolicyCommand, formatPolicyRemoval } from '../../../problems/policy-command.ts';
 import { explainObstacle, findBlockingObstacle } from '../handover/obstacles.ts';
 import type { HandoverObstacle } from '../handover/procedure.ts';
 import { formatRefusalRemedy } from '../refusal-remedies.ts';

@@ -1,9 +1,9 @@
-import { formatDuration } from '../../../model/duration.ts';
 import {
   formatTransitionValue,
   isNotableTransition,
   type Transition,
 } from '../../../model/transition.ts';
+import { formatDuration } from '../../../util/pure/duration.ts';
 import { EMPTY_MARKUP, type Markup, markup } from '../markup.ts';
 import { formatClockTime, formatCount } from '../text.ts';
 import type { PageState } from '../view.ts';

@@ -1,5 +1,5 @@
-import { groupBy } from '../../../model/collections.ts';
 import type { PeerReport } from '../../../model/report.ts';
+import { groupBy } from '../../../util/pure/collections.ts';
 import {
   type ConnectionFault,
   classifyTroubledConnection,

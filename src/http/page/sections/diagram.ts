@@ -1,6 +1,6 @@
-import { formatDuration } from '../../../model/duration.ts';
 import type { NameShortener } from '../../../model/member-names.ts';
 import { formatRole } from '../../../model/vocabulary.ts';
+import { formatDuration } from '../../../util/pure/duration.ts';
 import { renderOmittedItemsNote } from '../components.ts';
 import { isConnectionFault } from '../displayed-connections.ts';
 import { createMemberNameFormatter } from '../displayed-members.ts';

@@ -1,6 +1,6 @@
-import { groupFindingsByCause, SYMPTOMS_HEADING } from '../../../model/finding-groups.ts';
-import { hasTrait } from '../../../model/findings.ts';
 import type { Finding } from '../../../model/report.ts';
+import { groupFindingsByCause, SYMPTOMS_HEADING } from '../../../problems/finding-groups.ts';
+import { hasTrait } from '../../../problems/findings.ts';
 import { canReadSockets } from '../../health.ts';
 import { renderOmittedItemsNote, renderTextWithInlineCode } from '../components.ts';
 import { listDisplayedMembers } from '../displayed-members.ts';

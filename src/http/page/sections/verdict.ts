@@ -1,6 +1,6 @@
-import { formatDuration } from '../../../model/duration.ts';
 import { formatEnsembleHealthLine } from '../../../model/ensemble.ts';
-import { OUTAGE_REASON_DESCRIPTIONS } from '../../../model/outage-reasons.ts';
+import { OUTAGE_REASON_DESCRIPTIONS } from '../../../problems/outage-reasons.ts';
+import { formatDuration } from '../../../util/pure/duration.ts';
 import { renderTextWithInlineCode } from '../components.ts';
 import { renderIcon } from '../icons.ts';
 import { EMPTY_MARKUP, type Markup, markup } from '../markup.ts';

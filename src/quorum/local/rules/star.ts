@@ -1,6 +1,6 @@
-import { groupBy } from '../../../model/collections.ts';
 import { type ConnectionDirection, isLinkEstablished, type Link } from '../../../model/link.ts';
 import { getPortSpec, type QuorumRule } from '../../../model/profile.ts';
+import { groupBy } from '../../../util/pure/collections.ts';
 import { isOneShotScan } from '../../conditions.ts';
 import {
   getSocketAge,

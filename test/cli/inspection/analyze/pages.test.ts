@@ -11,9 +11,9 @@ import {
 } from '../../../../src/cli/inspection/collect/sidecar-state.ts';
 import { formatEnsembleTable } from '../../../../src/commands/shared/ensemble-table.ts';
 import type { MemberReport } from '../../../../src/model/evidence.ts';
-import { FINDING_CODES, type FindingDefinition } from '../../../../src/model/findings.ts';
-import { OUTAGE_REASONS } from '../../../../src/model/outage-reasons.ts';
-import { SERVER_REFUSALS } from '../../../../src/model/write-effects.ts';
+import { FINDING_CODES, type FindingDefinition } from '../../../../src/problems/findings.ts';
+import { OUTAGE_REASONS } from '../../../../src/problems/outage-reasons.ts';
+import { SERVER_REFUSALS } from '../../../../src/problems/write-effects.ts';
 import { diagnoseAsJson } from '../fake-cluster.ts';
 import { addSidecar, createFinding } from './fake-sidecar.ts';
 import { diagnoseSaved } from './saved-diagnosis.ts';

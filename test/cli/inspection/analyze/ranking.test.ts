@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { isChange } from '../../../../src/cli/inspection/analyze/change-ranking.ts';
 import type { CollectedPod } from '../../../../src/cli/inspection/collect/collection.ts';
 import { formatDiagnosis } from '../../../../src/commands/diagnose/format.ts';
-import { formatFindingRemedy } from '../../../../src/model/finding-remedies.ts';
+import { formatFindingRemedy } from '../../../../src/problems/finding-remedies.ts';
 import { diagnoseSaved } from './saved-diagnosis.ts';
 
 const FORMAT = { colour: false, width: 2_000 };

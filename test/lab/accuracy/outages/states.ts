@@ -7,9 +7,9 @@
  */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { FindingCode } from '../../../../src/model/findings.ts';
-import type { OutageReason } from '../../../../src/model/outage-reasons.ts';
 import type { Report } from '../../../../src/model/report.ts';
+import type { FindingCode } from '../../../../src/problems/findings.ts';
+import type { OutageReason } from '../../../../src/problems/outage-reasons.ts';
 import { startPager } from '../alerts/pager.ts';
 import type { Lab, Scenario } from '../types.ts';
 

@@ -1,9 +1,9 @@
 /** The faults of Istio's ambient mode, which would otherwise look like faults of the network or the servers. */
 
-import { formatRemedy } from '../../../../model/cause-remedies.ts';
-import { formatFindingRemedy } from '../../../../model/finding-remedies.ts';
-import { formatNameList } from '../../../../model/lists.ts';
-import { AMBIENT_TUNNEL_PORT } from '../../../../model/mesh-advice.ts';
+import { formatRemedy } from '../../../../problems/cause-remedies.ts';
+import { formatFindingRemedy } from '../../../../problems/finding-remedies.ts';
+import { AMBIENT_TUNNEL_PORT } from '../../../../problems/mesh-advice.ts';
+import { formatNameList } from '../../../../util/pure/lists.ts';
 import {
   type AnalysisContext,
   createDiagnosedProblem,

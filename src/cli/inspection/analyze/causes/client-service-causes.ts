@@ -1,8 +1,8 @@
 /** Compares the endpoints of the client Services with the members and their listeners. */
 
-import { formatRemedy } from '../../../../model/cause-remedies.ts';
 import { listPeerPorts } from '../../../../model/profile.ts';
-import { quoteShellArgument } from '../../../../model/shell.ts';
+import { formatRemedy } from '../../../../problems/cause-remedies.ts';
+import { quoteShellArgument } from '../../../../util/pure/shell.ts';
 import { joinWithAnd } from '../../../../util/terminal.ts';
 import type { ClientService } from '../../collect/collection.ts';
 import {

@@ -1,5 +1,5 @@
 /** Detects members that are in the quorum but hold different data. */
-import { findMostFrequent } from '../../../../model/collections.ts';
+
 import type { DataReading } from '../../../../model/data-readings.ts';
 import { readDataReading } from '../../../../model/server-status.ts';
 import {
@@ -12,6 +12,7 @@ import {
   buildDivergenceFinding,
   describeDigestMismatch,
 } from '../../../../report/findings/divergence.ts';
+import { findMostFrequent } from '../../../../util/pure/collections.ts';
 import { joinWithAnd } from '../../../../util/terminal.ts';
 import {
   type AnalysisContext,

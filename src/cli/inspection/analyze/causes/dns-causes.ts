@@ -1,6 +1,6 @@
 /** Finds out why the members cannot resolve each other's names. */
 
-import { formatRemedy } from '../../../../model/cause-remedies.ts';
+import { formatRemedy } from '../../../../problems/cause-remedies.ts';
 import { joinWithAnd } from '../../../../util/terminal.ts';
 import {
   type CauseContext,

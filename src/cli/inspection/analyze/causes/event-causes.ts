@@ -1,4 +1,4 @@
-import { formatRemedy } from '../../../../model/cause-remedies.ts';
+import { formatRemedy } from '../../../../problems/cause-remedies.ts';
 import type { PodFailureDetails } from '../../collect/collection.ts';
 import {
   type EvaluatedMember,

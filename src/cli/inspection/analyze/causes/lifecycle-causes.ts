@@ -1,10 +1,10 @@
 /** Finds members whose server is not running, or whose pod the StatefulSet does not create or manage. */
 
 import { getStopRequirements } from '../../../../collectors/server/stop-requirements.ts';
-import { formatRemedy } from '../../../../model/cause-remedies.ts';
-import { quoteShellArgument } from '../../../../model/shell.ts';
+import { formatRemedy } from '../../../../problems/cause-remedies.ts';
 import { getMajority } from '../../../../quorum/ensemble/voter-list.ts';
 import { computeMajorityThreshold } from '../../../../quorum/members/resolve-members.ts';
+import { quoteShellArgument } from '../../../../util/pure/shell.ts';
 import { joinWithAnd } from '../../../../util/terminal.ts';
 import { describeContainerState } from '../containers.ts';
 import {

@@ -1,5 +1,5 @@
-import { formatRemedy } from '../../../../model/cause-remedies.ts';
-import { groupBy } from '../../../../model/collections.ts';
+import { formatRemedy } from '../../../../problems/cause-remedies.ts';
+import { groupBy } from '../../../../util/pure/collections.ts';
 import { findLevel, isRoutineLevel } from '../../../logs/line-kinds.ts';
 import { reportsFailure, summarizeMessage } from '../../../logs/notable-messages.ts';
 import type { LogErrorMatch } from '../../../logs/scanner.ts';

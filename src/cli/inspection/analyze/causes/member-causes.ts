@@ -1,7 +1,7 @@
-import { formatRemedy } from '../../../../model/cause-remedies.ts';
-import { groupBy } from '../../../../model/collections.ts';
-import { quoteShellArgument } from '../../../../model/shell.ts';
+import { formatRemedy } from '../../../../problems/cause-remedies.ts';
 import { formatSockets } from '../../../../report/format.ts';
+import { groupBy } from '../../../../util/pure/collections.ts';
+import { quoteShellArgument } from '../../../../util/pure/shell.ts';
 import { joinWithAnd } from '../../../../util/terminal.ts';
 import {
   type AnalysisContext,

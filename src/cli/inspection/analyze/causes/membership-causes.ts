@@ -1,13 +1,13 @@
-import { formatRemedy } from '../../../../model/cause-remedies.ts';
-import { groupBy } from '../../../../model/collections.ts';
 import { getQuorumPort } from '../../../../model/profile.ts';
-import { quoteShellArgument } from '../../../../model/shell.ts';
-import { VOLUME_REPAIR_HINT } from '../../../../model/volume-repair.ts';
+import { formatRemedy } from '../../../../problems/cause-remedies.ts';
+import { VOLUME_REPAIR_HINT } from '../../../../problems/volume-repair.ts';
 import {
   findSplitBrainRisk,
   type SplitBrainRisk,
 } from '../../../../quorum/ensemble/split-brain.ts';
 import { computeMajorityThreshold } from '../../../../quorum/members/resolve-members.ts';
+import { groupBy } from '../../../../util/pure/collections.ts';
+import { quoteShellArgument } from '../../../../util/pure/shell.ts';
 import { joinWithAnd } from '../../../../util/terminal.ts';
 import { formatVoters, includesMember, type MemberList } from '../../collect/member-lists.ts';
 import {

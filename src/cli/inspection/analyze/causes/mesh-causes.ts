@@ -1,4 +1,4 @@
-import { FINDING_CODES, hasTrait } from '../../../../model/findings.ts';
+import { FINDING_CODES, hasTrait } from '../../../../problems/findings.ts';
 import type { AnalysisContext } from '../evaluate-member.ts';
 import { hasDirectMeshEvidence, listMemberFindings } from '../member-findings.ts';
 import type { DiagnosedProblem } from '../schema.ts';

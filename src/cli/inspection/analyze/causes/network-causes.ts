@@ -1,5 +1,5 @@
-import { formatRemedy } from '../../../../model/cause-remedies.ts';
-import { formatFindingRemedy } from '../../../../model/finding-remedies.ts';
+import { formatRemedy } from '../../../../problems/cause-remedies.ts';
+import { formatFindingRemedy } from '../../../../problems/finding-remedies.ts';
 import {
   describePartition,
   findPartialPartition,

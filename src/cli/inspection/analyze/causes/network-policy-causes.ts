@@ -1,6 +1,6 @@
 /** Names the NetworkPolicies that close the servers' ports. Only a failed test connection confirms such a cause. */
-import { formatRemedy } from '../../../../model/cause-remedies.ts';
-import { formatNameList } from '../../../../model/lists.ts';
+import { formatRemedy } from '../../../../problems/cause-remedies.ts';
+import { formatNameList } from '../../../../util/pure/lists.ts';
 import type { ClosedPorts } from '../../collect/collection.ts';
 import { type AnalysisContext, createDiagnosedProblem } from '../evaluate-member.ts';
 import type { DiagnosedProblem } from '../schema.ts';

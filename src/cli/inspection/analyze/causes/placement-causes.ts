@@ -1,7 +1,7 @@
-import { formatRemedy } from '../../../../model/cause-remedies.ts';
-import { groupBy } from '../../../../model/collections.ts';
 import { needsMajority } from '../../../../model/profile.ts';
+import { formatRemedy } from '../../../../problems/cause-remedies.ts';
 import { isQuorum, type VoterList } from '../../../../quorum/ensemble/voter-list.ts';
+import { groupBy } from '../../../../util/pure/collections.ts';
 import { joinWithAnd } from '../../../../util/terminal.ts';
 import { type AnalysisContext, createDiagnosedProblem } from '../evaluate-member.ts';
 import type { DiagnosedProblem } from '../schema.ts';

@@ -1,6 +1,6 @@
-import { formatRemedy } from '../../../../model/cause-remedies.ts';
-import { hasTrait } from '../../../../model/findings.ts';
-import { quoteShellArgument } from '../../../../model/shell.ts';
+import { formatRemedy } from '../../../../problems/cause-remedies.ts';
+import { hasTrait } from '../../../../problems/findings.ts';
+import { quoteShellArgument } from '../../../../util/pure/shell.ts';
 import { joinWithAnd } from '../../../../util/terminal.ts';
 import type { ContainerState } from '../../collect/collection.ts';
 import { describeContainerState, findFailedDataServer, isContainerFailing } from '../containers.ts';

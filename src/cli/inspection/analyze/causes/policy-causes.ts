@@ -1,12 +1,12 @@
 /** Finds the failures that the admission policy of `inject --policy` causes itself. */
 
-import { formatRemedy } from '../../../../model/cause-remedies.ts';
+import { formatRemedy } from '../../../../problems/cause-remedies.ts';
 import {
   formatPolicyCommand,
   formatPolicyName,
   formatPolicyRemoval,
-} from '../../../../model/policy-command.ts';
-import type { Severity } from '../../../../model/severity.ts';
+} from '../../../../problems/policy-command.ts';
+import type { Severity } from '../../../../problems/severity.ts';
 import { joinWithAnd } from '../../../../util/terminal.ts';
 import type { CollectedEnsembleData } from '../../collect/collection.ts';
 import {

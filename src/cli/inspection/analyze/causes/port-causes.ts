@@ -1,7 +1,7 @@
 /** Finds members that use the peer ports in other roles than the working quorum does. */
 
-import { formatRemedy } from '../../../../model/cause-remedies.ts';
-import { quoteShellArgument } from '../../../../model/shell.ts';
+import { formatRemedy } from '../../../../problems/cause-remedies.ts';
+import { quoteShellArgument } from '../../../../util/pure/shell.ts';
 import { joinWithAnd } from '../../../../util/terminal.ts';
 import { findSwappablePorts } from '../../collect/ports-in-use.ts';
 import { type CauseContext, createDiagnosedProblem, isInQuorum } from '../evaluate-member.ts';

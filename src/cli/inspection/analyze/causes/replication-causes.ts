@@ -1,9 +1,9 @@
 /** Finds faults in data that is replicated outside the quorum, which the votes say nothing about. */
 
 import { getStopRequirements } from '../../../../collectors/server/stop-requirements.ts';
-import { formatRemedy } from '../../../../model/cause-remedies.ts';
-import { formatNameList } from '../../../../model/lists.ts';
-import { quoteShellArgument } from '../../../../model/shell.ts';
+import { formatRemedy } from '../../../../problems/cause-remedies.ts';
+import { formatNameList } from '../../../../util/pure/lists.ts';
+import { quoteShellArgument } from '../../../../util/pure/shell.ts';
 import { joinWithAnd } from '../../../../util/terminal.ts';
 import { describeContainerState, findFailedDataServer } from '../containers.ts';
 import { type AnalysisContext, createDiagnosedProblem } from '../evaluate-member.ts';

@@ -1,6 +1,6 @@
 /** Finds a StatefulSet whose replicas were changed without the servers' voter list. */
-import { formatRemedy } from '../../../../model/cause-remedies.ts';
-import { quoteShellArgument } from '../../../../model/shell.ts';
+import { formatRemedy } from '../../../../problems/cause-remedies.ts';
+import { quoteShellArgument } from '../../../../util/pure/shell.ts';
 import { joinWithAnd } from '../../../../util/terminal.ts';
 import type { CollectedPod } from '../../collect/collection.ts';
 import { formatVoters, includesMember } from '../../collect/member-lists.ts';

@@ -1,7 +1,7 @@
 /** Finds the causes that the servers' own status shows, and that their sockets cannot show. */
 
-import { formatRemedy } from '../../../../model/cause-remedies.ts';
-import { formatFindingRemedy } from '../../../../model/finding-remedies.ts';
+import { formatRemedy } from '../../../../problems/cause-remedies.ts';
+import { formatFindingRemedy } from '../../../../problems/finding-remedies.ts';
 import {
   areRivalWriters,
   findRivalWriters,

@@ -1,6 +1,6 @@
 /** Finds out why a pod is unready although its server runs. */
-import { formatRemedy } from '../../../../model/cause-remedies.ts';
-import { quoteShellArgument } from '../../../../model/shell.ts';
+import { formatRemedy } from '../../../../problems/cause-remedies.ts';
+import { quoteShellArgument } from '../../../../util/pure/shell.ts';
 import { joinWithAnd } from '../../../../util/terminal.ts';
 import { findFailedDataServer, isContainerFailing } from '../containers.ts';
 import {

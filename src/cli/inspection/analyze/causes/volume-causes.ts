@@ -1,10 +1,10 @@
 /** Finds members that store their data in the same folder. */
 
-import { formatRemedy } from '../../../../model/cause-remedies.ts';
-import { groupBy } from '../../../../model/collections.ts';
-import { hasTrait } from '../../../../model/findings.ts';
 import type { Profile } from '../../../../model/profile.ts';
-import { VOLUME_REPAIR_HINT } from '../../../../model/volume-repair.ts';
+import { formatRemedy } from '../../../../problems/cause-remedies.ts';
+import { hasTrait } from '../../../../problems/findings.ts';
+import { VOLUME_REPAIR_HINT } from '../../../../problems/volume-repair.ts';
+import { groupBy } from '../../../../util/pure/collections.ts';
 import { joinWithAnd } from '../../../../util/terminal.ts';
 import { type CauseContext, createDiagnosedProblem, isFailing } from '../evaluate-member.ts';
 import type { DiagnosedProblem } from '../schema.ts';

@@ -7,8 +7,8 @@ import {
   readInfoField,
   readMapValue,
 } from '../../../../collectors/redis/resp.ts';
-import { quoteShellArgument } from '../../../../model/shell.ts';
 import { MIN_DOWN_AFTER_MS } from '../../../../profiles/redis-sentinel.ts';
+import { quoteShellArgument } from '../../../../util/pure/shell.ts';
 import { joinWithAnd, sanitizeLine } from '../../../../util/terminal.ts';
 import { formatRefusalRemedy } from '../../refusal-remedies.ts';
 import type { HandoverObstacle } from '../procedure.ts';

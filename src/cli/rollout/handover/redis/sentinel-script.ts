@@ -1,5 +1,5 @@
 /** Writes the failover by Sentinel as a script that runs in the master's container. */
-import { quoteShellArgument } from '../../../../model/shell.ts';
+import { quoteShellArgument } from '../../../../util/pure/shell.ts';
 import { isAccepted } from '../../risks.ts';
 import type { HandoverScriptInput } from '../procedure.ts';
 import { INVALID_ARGUMENT } from './preconditions.ts';

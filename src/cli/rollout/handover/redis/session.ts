@@ -6,7 +6,7 @@ import {
   type RedisReply,
 } from '../../../../collectors/redis/resp.ts';
 import type { ServerTarget } from '../../../../collectors/server/connection.ts';
-import { getErrorMessage } from '../../../../model/errors.ts';
+import { getErrorMessage } from '../../../../util/pure/errors.ts';
 import type {
   HandoverDependencies,
   HandoverFailure,

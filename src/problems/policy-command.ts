@@ -1,4 +1,4 @@
-import { quoteShellArgument } from './shell.ts';
+import { quoteShellArgument } from '../util/pure/shell.ts';
 
 /** Formats the command that creates or updates the admission policy of a running StatefulSet. */
 export function formatPolicyCommand(

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { readConnectFailures } from '../../src/collectors/envoy/clusters.ts';
-import { parseCount, parseDecimal } from '../../src/model/numbers.ts';
+import { readConnectFailures } from '../../../src/collectors/envoy/clusters.ts';
+import { parseCount, parseDecimal } from '../../../src/util/pure/numbers.ts';
 
 /** Formats a number as Java's `Double.toString` does. */
 function formatAsJava(value: number): string {
