@@ -21,9 +21,9 @@ const FIRES_MS = 100_000;
 const RESOLVES_MS = 100_000;
 const POLL_MS = 500;
 const FIRING = 'ALERTS{alertstate="firing"}';
-const FLAPPING = 'QuorumLeaderFlapping';
-const FIRING_FOR_FAULT = `ALERTS{alertstate="firing",alertname!="${FLAPPING}"}`;
-/** The repairs of these ensembles can have caused four elections, and that alert then rightly fires for 15 minutes. */
+const FLAPPING = 'QuorumLeaderFlapping|QuorumMemberFlapping';
+const FIRING_FOR_FAULT = `ALERTS{alertstate="firing",alertname!~"${FLAPPING}"}`;
+/** Successive scenarios can cause four elections or break one member three times, and those alerts then rightly fire. */
 const repairedEnsembles = new WeakSet<Ensemble>();
 
 /**
@@ -53,9 +53,10 @@ export async function runAlertScenario(
   }
   try {
     if (!repairedEnsembles.has(ensemble))
-      assert.ok(
-        !(await queryAlerts(prometheus)).includes(FLAPPING),
-        `${FLAPPING} fired before the first repair`,
+      assert.deepEqual(
+        await queryAlerts(prometheus, `ALERTS{alertstate="firing",alertname=~"${FLAPPING}"}`),
+        [],
+        'nothing may flap before the first repair',
       );
     if (missing.length === 0) await during?.();
   } finally {
