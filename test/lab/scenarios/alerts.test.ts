@@ -57,12 +57,16 @@ describe('the alerts of a Prometheus that scrapes the agents of a meshed ensembl
     prometheus.query('prometheus_rule_evaluation_failures_total > 0');
   const everyPod = (alert: string): string[] =>
     ensemble.members.map(({ pod }) => `${alert} ${pod.name}`);
+  // The shortened delay is 20 s, so a side effect of a fault, such as closed connections or lost packets,
+  // can outlast it. In Alertmanager, the page of each of these faults inhibits that alert.
+  const listSideEffects = (): string[] => everyPod('QuorumWarningFinding');
 
   it('fire for a mesh that delivers to loopback, until the mesh is upgraded', () =>
     runAlertScenario(ensemble, prometheus, {
       fault: async () => {},
       fires: ['QuorumLost', 'QuorumNoLeader', ...everyPod('QuorumMeshLoopbackDelivery')],
       mayFire: [
+        ...listSideEffects(),
         ...everyPod('QuorumMemberNotReady'),
         ...everyPod('QuorumCriticalFinding'),
         // The repair restarts the members in turn, including the first leader, and their scrapes
@@ -103,7 +107,7 @@ describe('the alerts of a Prometheus that scrapes the agents of a meshed ensembl
         `QuorumMemberOut ${follower.pod.name}`,
         `QuorumCriticalFinding ${follower.pod.name}`,
       ],
-      mayFire: [`QuorumMemberNotReady ${follower.pod.name}`],
+      mayFire: [...listSideEffects(), `QuorumMemberNotReady ${follower.pod.name}`],
       during: async () => {
         const empty: string[] = [];
         for (const query of listDashboardQueries()) {
@@ -128,6 +132,7 @@ describe('the alerts of a Prometheus that scrapes the agents of a meshed ensembl
       fault: () => Promise.all(killed.map(({ server }) => server.stop('SIGKILL'))),
       fires: ['QuorumLost', 'QuorumNoLeader'],
       mayFire: [
+        ...listSideEffects(),
         ...everyPod('QuorumMemberNotReady'),
         ...everyPod('QuorumCriticalFinding'),
         // After the repair, two members may form a quorum well before the third joins it.
@@ -157,6 +162,7 @@ describe('the alerts of a Prometheus that scrapes the agents of a meshed ensembl
       ],
       // After its timeout, the follower starts an election that no peer receives.
       mayFire: [
+        ...listSideEffects(),
         `QuorumStalledLink ${follower.pod.name}`,
         `QuorumMemberNotReady ${follower.pod.name}`,
       ],
@@ -179,6 +185,7 @@ describe('the alerts of a Prometheus that scrapes the agents of a meshed ensembl
       // The leader's probe sees a silent peer. In Alertmanager, QuorumProcessHung inhibits that
       // alert.
       mayFire: [
+        ...listSideEffects(),
         `QuorumMemberNotReady ${follower.pod.name}`,
         `QuorumStalledLink ${leader.pod.name}`,
       ],
