@@ -1,10 +1,8 @@
 /** Notices a server at `maxCnxns`, which closes each new connection before it reads anything. */
-import { connect } from 'node:net';
+import { connect, isIPv6 } from 'node:net';
 import type { ConnectionRefusal, ServerResponse } from '../server/adapter.ts';
 import { type ServerTarget, startRequestTimeout, toRequestError } from '../server/connection.ts';
 
-/** Another process in the pod can use up `maxClientCnxns` for 127.0.0.1, which locks no other client out. */
-const UNSHARED_SOURCE = '127.0.0.88';
 const IDLE_MS = 1_000;
 
 /**
@@ -23,12 +21,20 @@ export async function testConnectionLimit(
   };
 }
 
+/**
+ * The pod's own processes connect from the address that they dial, and can use up `maxClientCnxns` for
+ * it without locking any other client out. A server that is bound to ::1 has no other clients.
+ */
+function chooseUnsharedSource(host: string): string {
+  return isIPv6(host) ? '::1' : '127.0.0.88';
+}
+
 function isIdleConnectionClosed({ host, port }: ServerTarget): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect({
       host,
       port,
-      ...(host === '127.0.0.1' && { localAddress: UNSHARED_SOURCE }),
+      localAddress: chooseUnsharedSource(host),
     });
     const timer = startRequestTimeout(IDLE_MS, () => finish(false));
     function finish(isClosed: boolean): void {

@@ -1,8 +1,9 @@
 /** Tests the refusals that an adapter finds only over several queries, and the states of a sentinel's master. */
 
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { createServer } from 'node:http';
-import type { Socket } from 'node:net';
+import { type AddressInfo, createServer as createTcpServer, type Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { SERVER_REQUEST_LIMITS } from '../../../src/collectors/bounded.ts';
 import { addNewConnectionTest } from '../../../src/collectors/server/new-connections.ts';
@@ -136,6 +137,22 @@ for (const [server, behave, code] of [
     assert.equal((await adapter.testNewConnection?.(target, response))?.code, code);
   });
 }
+
+test("a limit for the pod's own address locks no client out of a ZooKeeper that is bound to it", async (t) => {
+  const host = '127.0.0.2';
+  const server = createTcpServer((socket) => {
+    socket.on('error', () => {});
+    if (socket.remoteAddress !== '127.0.0.88') socket.destroy();
+  });
+  await once(server.listen(0, host), 'listening');
+  t.after(() => server.close());
+  const { port } = server.address() as AddressInfo;
+  const target = { ...SERVER_REQUEST_LIMITS, timeoutMs: 30_000, host, port };
+  const adapter = createSrvrAdapter();
+  const response = await adapter.query(target);
+  assert.equal(response.status.state, 'unknown');
+  assert.equal(await adapter.testNewConnection?.(target, response), null);
+});
 
 test('a nearly full master that has stopped counting its errors rejects writes', async (t) => {
   const replies: typeof MASTER = {
