@@ -96,6 +96,7 @@ export async function scanProcFilesystem(
   const serverNames = listServerHostNames(local.server).filter((name) => !names.has(name));
   const resolved = {
     ...observation,
+    asked: { ...NO_QUERY_RESULTS, ...local },
     names: new Map([...names, ...(await lookUpOnce(evaluation, serverNames))]),
   };
   return {
@@ -154,7 +155,7 @@ async function queryProxyAndPeers(
 ): Promise<Pick<QueryResults, 'envoy' | 'peers'>> {
   const { ask, listen, envoyAdmin, peerClientConfig, ensemble: wantsEnsemble } = command;
   const { ensemble, podName, profile } = evaluation;
-  const { names, podAddresses } = observation;
+  const { asked, names, podAddresses } = observation;
   const detectMeshKind = () =>
     assessMemberHealth(observation, STATE_BEFORE_FIRST_SCAN, evaluation).report.mesh.kind;
   const queriesEnvoy =
@@ -164,7 +165,7 @@ async function queryProxyAndPeers(
     atMs: performance.now(),
   });
   const others = listOtherMembers(podName, {
-    asked: NO_QUERY_RESULTS,
+    asked,
     ensemble,
     names,
     podAddresses,
