@@ -197,10 +197,19 @@ export function logStateTransitions(
       log[level]({ ...fields, follows: first?.code }, `${SYMPTOMS_HEADING}: ${detail}`);
       return;
     }
-    const text = detail === '' ? describeChange(transition) : detail;
+    const text = describeTransition(transition);
     if (isWorse(transition, severity)) log.warn(fields, text);
     else log.info(fields, text);
   });
+}
+
+/** Readiness and the verdict share their reason, so their messages also name the new state. */
+function describeTransition(transition: Transition): string {
+  const { kind, detail } = transition;
+  if (detail === '') return describeChange(transition);
+  return kind === 'ready' || kind === 'verdict'
+    ? `${describeChange(transition)} (${detail})`
+    : detail;
 }
 
 function describeChange({ kind, from, to }: Transition): string {

@@ -30,8 +30,8 @@ function captureLog() {
   return {
     lines,
     time,
-    changes(kind: Transition['kind'], from: string, to: string): void {
-      notify({ at: '2026-01-01T00:00:00.000Z', kind, from, to, lastedMs: 250, detail: '' });
+    changes(kind: Transition['kind'], from: string, to: string, detail = ''): void {
+      notify({ at: '2026-01-01T00:00:00.000Z', kind, from, to, lastedMs: 250, detail });
     },
   };
 }
@@ -42,6 +42,16 @@ test('each transition is one line, and a deterioration is a warning', () => {
   changes('ready', 'not-ready', 'ready');
   changes('finding', 'none', 'stalled-link');
   assert.deepEqual(lines, ['warn not ready', 'info ready', 'warn finding: none to stalled-link']);
+});
+
+test('readiness and the verdict name their new state before their common reason', () => {
+  const { lines, changes } = captureLog();
+  changes('ready', 'ready', 'not-ready', 'no leader');
+  changes('verdict', 'healthy', 'broken', 'no leader');
+  assert.deepEqual(lines, [
+    'warn not ready (no leader)',
+    'warn verdict: healthy to broken (no leader)',
+  ]);
 });
 
 test('a flapping finding is limited to ten lines and a summary per minute', async () => {
