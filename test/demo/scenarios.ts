@@ -64,8 +64,9 @@ export const SCENARIOS: readonly Scenario[] = [
         await standIn.disconnectAll();
         await show(
           'The proxy now sends peer traffic to an address on which the server does not listen. Every server is still running, so a TCP check would pass.',
-          ({ ready, findings }) =>
+          ({ ready, ensemble, findings }) =>
             !ready &&
+            ensemble.verdict === 'broken' &&
             findings.some(
               ({ code, certainty }) =>
                 code === 'mesh-loopback-delivery' && certainty === 'confirmed',
