@@ -240,6 +240,7 @@ function resolveSharedSettings(
     );
   const { ask, alsoAsk, serverClientConfig } = parseOptions(settings, STATUS_QUERY_OPTIONS);
   const isServerDefault = alsoAsk?.includes('server') === true && !ask?.includes('server');
+  const listeners = resolveListeners(settings);
   return {
     evaluation: {
       ...parseOptions(settings, READINESS_OPTIONS),
@@ -250,6 +251,7 @@ function resolveSharedSettings(
       podName,
       identity,
       mayShareHost: pod.podAddresses?.some(isLoopback) ?? true,
+      sidecarPorts: [listeners.listen, listeners.listenHealth].flatMap((one) => one?.port ?? []),
       service,
       mesh: pod.mesh,
       serverUids: pod.serverUids ?? [],
@@ -260,7 +262,7 @@ function resolveSharedSettings(
     givenPorts: [...(ports?.keys() ?? [])],
     scan: resolveScanSettings(settings),
     socketSource: parseOption(settings, INPUT_SOURCE_OPTIONS.socketSource),
-    ...resolveListeners(settings),
+    ...listeners,
     ...resolveQueries(settings, profile),
     isEnvoyAdminGiven: settings.has(STATUS_QUERY_OPTIONS.envoyAdmin.name),
   };

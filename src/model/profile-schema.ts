@@ -201,6 +201,12 @@ const advice = z
         .describe(
           'Sentences that say how to read and correct the primary that a voter names, if the voters watch separate data servers.',
         ),
+      joinCluster: sentence
+        .optional()
+        .describe('Sentences that say how to add a server that knows no other member.'),
+      excludeReplica: sentence
+        .optional()
+        .describe('A sentence that says how to keep the voters from promoting a replica.'),
       announceReplica: sentence
         .optional()
         .describe(

@@ -63,6 +63,7 @@ export const serverStatusSchema = z.strictObject({
       command: printableTextSchema.optional(),
       ports: z.array(countSchema).max(MAX_SERVER_MEMBERS),
       obstacles: z.array(printableTextSchema).max(MAX_SERVER_MEMBERS).optional(),
+      dataRisks: z.array(printableTextSchema).max(MAX_SERVER_MEMBERS).optional(),
       knownVoters: countSchema.optional(),
       primaries: z.array(watchedPrimarySchema).max(MAX_SERVER_MEMBERS).optional(),
     })
@@ -83,6 +84,7 @@ export const serverStatusSchema = z.strictObject({
   members: z.array(memberSchema).max(MAX_SERVER_MEMBERS).nullable(),
   laggingVoters: z.array(printableTextSchema).max(MAX_SERVER_MEMBERS).optional(),
   activeVoters: z.array(printableTextSchema.nullable()).max(MAX_SERVER_MEMBERS).optional(),
+  isAlone: z.boolean().optional(),
   livePeers: countSchema.optional(),
   downPeers: z.array(printableTextSchema).max(MAX_SERVER_MEMBERS).optional(),
   ringPeers: z.array(printableTextSchema).max(MAX_SERVER_MEMBERS).optional(),

@@ -128,6 +128,8 @@ export interface Failover {
   readonly primaries?: readonly WatchedPrimary[] | undefined;
   /** One clause for each working primary that no replica could take over from. */
   readonly obstacles?: readonly string[] | undefined;
+  /** One clause for each working primary whose role would go to a replica that has never synced. */
+  readonly dataRisks?: readonly string[] | undefined;
   /** The number of voters that this voter counts, including itself. Present only if it cannot reach all of them. */
   readonly knownVoters?: number | undefined;
 }
@@ -185,6 +187,8 @@ export interface ServerStatus {
    * among the eligible members. An entry is null if the server knows no address for that voter.
    */
   readonly activeVoters?: readonly (string | null)[] | undefined;
+  /** True if the server knows no other member, not even a failed one. A `members` list with one entry says the same. */
+  readonly isAlone?: boolean | undefined;
   /** How many peers' heartbeats reach the server. Absent unless the system gossips. */
   readonly livePeers?: number | undefined;
   /** The normalized IP addresses of the peers that the server regards as down. */

@@ -121,6 +121,8 @@ export interface EvaluationSettings {
   readonly identity: PodIdentity;
   /** True if the sockets may be those of a host with several members, because `--pod-ip` is absent or a loopback address. */
   readonly mayShareHost?: boolean;
+  /** The ports on which the sidecar itself listens. Absent if they are unknown. */
+  readonly sidecarPorts?: readonly number[];
   /** True if the pod's manifests enable TLS between the members. */
   readonly hasQuorumTls?: boolean | undefined;
   /**

@@ -86,7 +86,7 @@ export const FINDING_REMEDIES = {
     "Check the peer's pod first: whether it is running, CPU throttling, garbage collection and disk latency. Then check both nodes and any packet filter between them (NetworkPolicy, security group, CNI).",
   'peer-connecting': 'Check the network policies for the PEER_PORTS (`kubectl get networkpolicy`).',
   'peer-missing':
-    'Check the pods first (`kubectl get pod`, `kubectl logs`). If they are running, read their quorum-probe reports and check the network policies between the pods.',
+    'Check the pods first (`kubectl get pod`, `kubectl logs`). If they are running, read their quorum-probe reports, and only then check the network policies between the pods.',
   'port-in-no-service':
     'Add ports `PORTS` to the headless Service, with `targetPort` equal to `port`.',
   'proxy-missing-upstream':

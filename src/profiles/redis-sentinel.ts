@@ -37,6 +37,10 @@ export const redisSentinel: Profile = {
     rejectedLogin: `${ACCEPT_NEW_PASSWORD} Each sentinel also needs \`SENTINEL SET MASTER-NAME auth-pass NEW\` and, if the sentinels have that password too, \`SENTINEL CONFIG SET sentinel-pass NEW\`. If Sentinel and Redis have different passwords, create one ACL user on both, and use that login.`,
     rejoinPrimary:
       'SENTINEL GET-MASTER-ADDR-BY-NAME MASTER-NAME prints it. On a sentinel that names the wrong one, run SENTINEL REMOVE and then SENTINEL MONITOR with the right address and the former settings. If its Redis server has taken writes as a master, back it up first.',
+    joinCluster:
+      'Run SENTINEL GET-MASTER-ADDR-BY-NAME MASTER-NAME on every sentinel, because sentinels find each other only through a common master. If this one names the same master, check its auth-pass and its connection to that master.',
+    excludeReplica:
+      'Run CONFIG SET replica-priority 0 on that replica, and restore the value when INFO replication shows master_link_status:up.',
     announceReplica:
       "The sentinels learn that address from the master. Behind a mesh proxy or NAT, set replica-announce-ip on each Redis server to its pod's own address or name.",
     acceptWorkAgain: ACCEPT_WRITES_AGAIN,

@@ -14,6 +14,8 @@ export type TrackedConditionKey =
   /** The local server is trying to connect to this address and port. */
   | `connecting ${string} ${number}`
   | 'server-running'
+  /** The running server has answered a status request. */
+  | 'server-answered'
   /** The pod has had a data server beside its voter since the sidecar started. */
   | 'had-data-server'
   /** The members file enables TLS between the members. */

@@ -116,7 +116,7 @@ function matchSocketsWithMembers(
   previous: StateBetweenScans,
   configured: EvaluationSettings,
 ): MatchedScan {
-  const settings = applyServerStatus(configured, table, observation);
+  const settings = applyServerStatus(configured, table, observation, previous);
   const { ensemble, profile, podName, serverUids } = settings;
   const { names } = observation;
   const serverSockets = extractServerSockets(table, {
@@ -144,9 +144,12 @@ function applyServerStatus(
   configured: EvaluationSettings,
   table: SocketTable,
   observation: Observation,
+  previous: StateBetweenScans,
 ): EvaluationSettings {
   const { ensemble, podName, profile } = configured;
-  const reported = preferServerReportedMembers(ensemble, podName, observation);
+  // The role ends as soon as the server closes its listeners or opens a peer port.
+  const wasStandalone = previous.conditions.has('role standalone');
+  const reported = preferServerReportedMembers(ensemble, podName, observation, wasStandalone);
   const usesQuorum = observation.asked.server?.status.noQuorum === undefined;
   return {
     ...configured,

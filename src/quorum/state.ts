@@ -25,6 +25,7 @@ import { listPeerFaultTrackingKeys } from './local/faulty-peers.ts';
 import { countVotersWithUnknownAddress } from './local/in-quorum.ts';
 import { isServerFaultTheOnlyProblem } from './local/quorum-status.ts';
 import { listGossipConditions } from './local/rules/gossip.ts';
+import { hasServerAnswered } from './local/server-faults.ts';
 import { listOutvotedPrimaryConditions } from './local/watched-primaries.ts';
 import { listMemberAddresses, type Member, resolveMembers } from './members/resolve-members.ts';
 import { NO_OUTAGES, type Outages } from './outages.ts';
@@ -184,6 +185,7 @@ function listActiveConditions(evaluation: Evaluation): TrackedConditionKey[] {
     `role ${role}`,
   ];
   if (role !== 'absent') active.push('server-running', ...listGossipConditions(evaluation));
+  if (role !== 'absent' && hasServerAnswered(evaluation)) active.push('server-answered');
   if (inQuorum.kind === 'in' || isServerFaultTheOnlyProblem(evaluation.quorumStatus))
     active.push(`in-quorum ${basis}`);
   return active;

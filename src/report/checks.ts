@@ -298,8 +298,12 @@ function checkMajority(
   { quorumStatus, majority, size, votes, model }: Evaluation,
   findings: readonly Finding[],
 ): Result {
-  const isolated = findings.find(({ code }) => code === 'isolated');
-  if (isolated !== undefined) return ['fail', isolated.summary];
+  if (quorumStatus.isolation.kind === 'isolated') {
+    const finding = findings.find(
+      ({ code }) => code === 'isolated' || code === 'members-unresolved',
+    );
+    return ['fail', finding?.summary ?? 'a majority of the peers does not respond'];
+  }
   const { role, inQuorumByLinks } = quorumStatus;
   if (model.hasAssumedVoters && votes !== null)
     return checkMembership(

@@ -42,6 +42,7 @@ test('runs serve with the defaults if there are no arguments', async () => {
       podAddresses: null,
       membersFile: null,
       mayShareHost: true,
+      sidecarPorts: [4888],
       givenPorts: [],
       scan: {
         hintIntervalMs: 1000,

@@ -4,7 +4,7 @@ import { createServerStatus } from '../../src/model/server-status.ts';
 import { etcd } from '../../src/profiles/etcd.ts';
 import { redisSentinel } from '../../src/profiles/redis-sentinel.ts';
 import { listens } from '../links/rows.ts';
-import { listCodes, scanOnce } from '../quorum/scans.ts';
+import { getFinding, listCodes, scanOnce } from '../quorum/scans.ts';
 import { REPLICA, serve, serveFailover, startEnsemble } from './running-ensemble.ts';
 
 test('a master without a candidate is reported only if that outlasts a start or a failover', () => {
@@ -54,4 +54,14 @@ test('a routine stop risk holds the stop of a healthy member', () => {
   const pod = serve({ stopRisk: 'shards are still relocating', isStopRiskRoutine: true });
   assert.ok(ensemble.run(70, [pod, pod, pod]).every(({ verdict }) => verdict === 'healthy'));
   assert.equal(ensemble.decideStop(1).kind, 'held');
+});
+
+test('a replica that has never synced is reported as a risk to the data', () => {
+  const pods = [serveFailover({ dataRisks: ['a failover would promote it'] }), REPLICA, REPLICA];
+  const ensemble = startEnsemble(redisSentinel);
+  assert.equal(ensemble.run(40, pods)[0]?.verdict, 'healthy', 'a first sync is no fault');
+  const [report] = ensemble.run(10, pods);
+  const { summary, remedy } = getFinding(report, 'no-failover-candidate');
+  assert.match(summary, /erases/);
+  assert.match(remedy, /back up.*replica-priority 0/);
 });

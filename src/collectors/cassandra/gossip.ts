@@ -154,6 +154,7 @@ export function deriveNodeStatus({ atMs, ownStatus, peers, departed }: GossipHis
   ];
   const status = createServerStatus('serving', {
     stopRisk: risks.find((risk) => risk !== false) ?? null,
+    ...(peers.size === 0 && { isAlone: true }),
     livePeers: live.length,
     downPeers: down.slice(0, MAX_SERVER_MEMBERS),
     // A truncated list would claim that the omitted nodes are not in the ring.

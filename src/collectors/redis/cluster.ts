@@ -84,7 +84,10 @@ async function queryCluster(
     replication: typeof replication === 'string' ? replication : '',
     persistence,
   };
-  const status = deriveStatus(info, replies.nodes, replies.replication);
+  const status = {
+    ...deriveStatus(info, replies.nodes, replies.replication),
+    ...(/^cluster_known_nodes:1$/m.test(info) && { isAlone: true }),
+  };
   const failure = failures.find((one) => one.status.state === 'unauthorized') ?? failures[0];
   if (failure !== undefined) return { ...status, ...describeFailure(failure) };
   const shard = await queryShard(send, replies, readsDataFolder);

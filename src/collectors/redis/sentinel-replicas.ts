@@ -1,5 +1,7 @@
 /** Reads from `SENTINEL REPLICAS` whether a replica could take over from each master. */
+import type { Failover } from '../../model/server-status.ts';
 import { formatNameList } from '../../util/pure/lists.ts';
+import { parseCount } from '../../util/pure/numbers.ts';
 import type { RedisCommandSender } from './adapter.ts';
 import { type MonitoredMaster, readInstanceAddress } from './monitored-masters.ts';
 import type { ReplicaCounts } from './monitored-server.ts';
@@ -9,17 +11,25 @@ import { type RedisReply, readMapValue } from './resp.ts';
 const MAX_LISTED_REPLICAS = 64;
 /** A sentinel itself asks its replicas only this often (`SENTINEL_INFO_PERIOD`). */
 const INTERVAL_MS = 10_000;
-const MAX_OBSTACLES = 8;
+const MAX_RISKS = 8;
+
+export type FailoverRisks = Pick<Failover, 'obstacles' | 'dataRisks'>;
+
+interface SurveyResult {
+  readonly atMs: number;
+  readonly obstacle: string | null;
+  readonly dataRisk: string | null;
+}
 
 interface ReplicaSurvey {
   /** Counts the replicas of one master now. */
   count(send: RedisCommandSender, master: MonitoredMaster): Promise<ReplicaCounts>;
-  /** Explains each master that no replica could replace. One call lists the replicas of at most one master. */
-  listObstacles(send: RedisCommandSender, masters: readonly MonitoredMaster[]): Promise<string[]>;
+  /** Explains each master that no replica, or one without its data, would replace. One call lists the replicas of at most one master. */
+  listRisks(send: RedisCommandSender, masters: readonly MonitoredMaster[]): Promise<FailoverRisks>;
 }
 
 export function createReplicaSurvey(clock: () => number): ReplicaSurvey {
-  const results = new Map<string, { readonly atMs: number; readonly obstacle: string | null }>();
+  const results = new Map<string, SurveyResult>();
 
   function getAgeMs({ name }: MonitoredMaster): number {
     const result = results.get(name);
@@ -34,7 +44,11 @@ export function createReplicaSurvey(clock: () => number): ReplicaSurvey {
     const isListed = knownReplicas > 0 && knownReplicas <= MAX_LISTED_REPLICAS;
     const [reply] = isListed ? await send([['SENTINEL', 'REPLICAS', name]]) : [];
     const list = Array.isArray(reply) ? reply : null;
-    results.set(name, { atMs: clock(), obstacle: describeObstacle(master, list ?? []) });
+    results.set(name, {
+      atMs: clock(),
+      obstacle: describeObstacle(master, list ?? []),
+      dataRisk: describeDataRisk(master, list ?? []),
+    });
     return list;
   }
 
@@ -45,7 +59,7 @@ export function createReplicaSurvey(clock: () => number): ReplicaSurvey {
       const working = list.filter(isReachable);
       return { working: working.length, candidates: working.filter(mayBePromoted).length };
     },
-    async listObstacles(send, masters) {
+    async listRisks(send, masters) {
       // A failed master and its failover have findings of their own.
       const working = masters.filter(({ primary }) => primary.state === 'working');
       const names = new Set(working.map(({ name }) => name));
@@ -53,9 +67,13 @@ export function createReplicaSurvey(clock: () => number): ReplicaSurvey {
       const [oldest] = working.toSorted((a, b) => getAgeMs(b) - getAgeMs(a));
       if (oldest !== undefined && getAgeMs(oldest) >= INTERVAL_MS)
         await queryReplicas(send, oldest);
-      return working
-        .flatMap(({ name }) => results.get(name)?.obstacle ?? [])
-        .slice(0, MAX_OBSTACLES);
+      const list = (kind: 'obstacle' | 'dataRisk'): string[] =>
+        working.flatMap(({ name }) => results.get(name)?.[kind] ?? []).slice(0, MAX_RISKS);
+      const [obstacles, dataRisks] = [list('obstacle'), list('dataRisk')];
+      return {
+        ...(obstacles.length > 0 && { obstacles }),
+        ...(dataRisks.length > 0 && { dataRisks }),
+      };
     },
   };
 }
@@ -82,7 +100,31 @@ function describeObstacle(
 function describeUnfitReplica(replica: RedisReply): string | null {
   if (!isReachable(replica)) return `${readInstanceAddress(replica)} is unreachable`;
   if (!mayBePromoted(replica)) return `${readInstanceAddress(replica)} has replica-priority 0`;
-  return readMapValue(replica, 'master-link-status') === 'err'
+  return readMapValue(replica, 'master-link-status') === 'err' && !hasNeverSynced(replica)
     ? `${readInstanceAddress(replica)} does not replicate`
     : null;
+}
+
+/**
+ * A replica that has not synced since its start reports a downtime of -1 s (`genRedisInfoString`), so
+ * `sentinelSelectSlave` never finds its data too old.
+ */
+function hasNeverSynced(replica: RedisReply): boolean {
+  return readMapValue(replica, 'master-link-down-time')?.startsWith('-') === true;
+}
+
+function readPriority(replica: RedisReply): number {
+  return parseCount(readMapValue(replica, 'slave-priority')) ?? Number.POSITIVE_INFINITY;
+}
+
+/** `compareSlavesForPromotion` prefers the lowest priority value, and only then the most data. */
+function describeDataRisk(
+  { primary }: MonitoredMaster,
+  replicas: readonly RedisReply[],
+): string | null {
+  const candidates = replicas.filter((replica) => describeUnfitReplica(replica) === null);
+  const lowest = Math.min(...candidates.map(readPriority));
+  const preferred = candidates.filter((replica) => readPriority(replica) === lowest);
+  if (preferred.length === 0 || !preferred.every(hasNeverSynced)) return null;
+  return `a failover of the master ${primary.group} would promote a replica that has not synced since it started (${formatNameList(preferred.map(readInstanceAddress))})`;
 }

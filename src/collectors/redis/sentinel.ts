@@ -18,7 +18,7 @@ import {
 import { queryMonitoredServer, type ReplicaCounts } from './monitored-server.ts';
 import { describeUnreadReplication } from './replication.ts';
 import { getRedisErrorCode, type RedisReply } from './resp.ts';
-import { createReplicaSurvey } from './sentinel-replicas.ts';
+import { createReplicaSurvey, type FailoverRisks } from './sentinel-replicas.ts';
 import { createErrorCounter } from './writes.ts';
 
 /** The results of a sentinel's query that the query of its Redis server needs. */
@@ -57,7 +57,7 @@ export function createSentinelAdapter(
           known.replicas = await survey.count(send, master);
           if (/^[!-~]{1,128}$/.test(master.name)) known.group = master.name;
         }
-        return await queryQuorum(send, masters, info, await survey.listObstacles(send, masters));
+        return await queryQuorum(send, masters, info, await survey.listRisks(send, masters));
       });
       if (dataServer === undefined) return { status, srvr: null };
       // Redis can be a working master although its sentinel has failed, so it is asked in any case.
@@ -103,7 +103,7 @@ async function queryQuorum(
   send: RedisCommandSender,
   masters: readonly MonitoredMaster[],
   info: RedisReply | undefined,
-  obstacles: readonly string[],
+  risks: FailoverRisks,
 ): Promise<ServerStatus> {
   if (masters.length === 0)
     return createServerStatus('unknown', { reason: 'the sentinel does not monitor a master' });
@@ -123,11 +123,12 @@ async function queryQuorum(
   );
   const failover = {
     ...describeFailover(masters),
-    ...(obstacles.length > 0 && { obstacles }),
+    ...risks,
     ...(incomplete.length > 0 && { knownVoters: Math.max(...incomplete) }),
   };
+  const alone = masters.every(({ knownSentinels }) => knownSentinels === 1) && { isAlone: true };
   if (usable.every((count) => count === null))
-    return createServerStatus('not-serving', { reason: problem, failover });
+    return createServerStatus('not-serving', { reason: problem, failover, ...alone });
   const atRisk = masters.find(
     ({ requiredSentinels }, index) => usable[index] === requiredSentinels,
   );
@@ -138,6 +139,7 @@ async function queryQuorum(
         ? null
         : `${describeRequirement(atRisk)}, and only that many are reachable`,
     failover,
+    ...alone,
     ...readTiltMode(info),
   });
 }

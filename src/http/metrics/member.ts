@@ -69,7 +69,7 @@ export const memberMetrics: readonly MetricDefinition[] = [
   ),
   defineGauge(
     'quorum_probe_writes_blocked',
-    'Whether the server shows that the writes of the ensemble or of a shard fail despite a quorum, as with a full database. Always 0 without --ask server.',
+    'Whether the server shows that the writes of the ensemble or of a shard fail despite a quorum, as with a full database. Always 0 unless --ask queries the server.',
     ({ report }) => report.quorum.writesBlocked === true,
   ),
   defineGauge(

@@ -1,5 +1,5 @@
 import type { Observation } from '../../model/observation.ts';
-import type { TrackedServerStatus } from '../../model/server-status.ts';
+import { isReadable, type TrackedServerStatus } from '../../model/server-status.ts';
 import type { Address } from '../../model/socket.ts';
 import type { ServerFault } from '../../model/vocabulary.ts';
 import { getConditionAge } from '../conditions.ts';
@@ -31,6 +31,16 @@ export function getFreshServerStatus({
   // A failed request does not expire, because it decides nothing and is repeated only rarely.
   const hasFailed = server.status.state === 'unknown' || server.status.state === 'unauthorized';
   return hasFailed || nowMs - server.atMs <= STATUS_VALID_MS ? server : null;
+}
+
+/** Returns true if the server has answered a status request since the sidecar saw it start. */
+export function hasServerAnswered({ observation, history }: QuorumEvaluationInput): boolean {
+  const status = getFreshServerStatus(observation)?.status;
+  return (
+    history.conditions.has('server-answered') ||
+    isReadable(status) ||
+    status?.state === 'unauthorized'
+  );
 }
 
 /** Returns true if the server may be hung or stalled, and only further responses can tell. */

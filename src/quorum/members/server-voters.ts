@@ -35,17 +35,21 @@ export interface VoterListDifference {
  * A member that is in both lists keeps its configured name. Returns `configured` unchanged if the
  * server reports no list, if its entries cannot be matched reliably to the configured members, or
  * if it lists only itself while another configured member leads a quorum.
+ *
+ * A server that `wasStandalone` in the previous scan stays so while it reports no role, for example
+ * because it hangs.
  */
 export function preferServerReportedMembers(
   configured: Ensemble,
   podName: string,
   observation: Pick<Observation, 'asked' | 'names' | 'podAddresses'>,
+  wasStandalone = false,
 ): Ensemble {
   const status = observation.asked.server?.status;
   const leaderMembers = findLeaderMembers(observation.asked);
   const entries = leaderMembers ?? status?.members ?? null;
-  if (configured.kind === 'unset' && entries === null && status?.role === 'standalone')
-    return SINGLE_SERVER;
+  const isStandalone = status?.role == null ? wasStandalone : status.role === 'standalone';
+  if (configured.kind === 'unset' && entries === null && isStandalone) return SINGLE_SERVER;
   if (isServerListedAlone(observation) && doesAnotherMemberLead(observation)) return configured;
   // Keep the configured members if they have a custom quorum definition that the server's member
   // list does not include, such as an external tiebreaker.

@@ -12,7 +12,6 @@ import {
   type PeerReportFreshness,
 } from '../../quorum/ensemble/report-timing.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
-import type { NetworkIsolationStatus } from '../../quorum/local/isolation.ts';
 import { formatNameList, truncateList } from '../../util/pure/lists.ts';
 import { formatSentence } from '../format.ts';
 import { detectDivergedData } from './divergence.ts';
@@ -23,7 +22,6 @@ import type { CauseAndRemedy, FindingWithoutSeverity, ProblemDetector } from './
  * responses of the other members' sidecars.
  */
 export const ENSEMBLE_DETECTORS: readonly ProblemDetector[] = [
-  detectIsolatedMember,
   detectSplitBrainRisk,
   detectDivergedData,
   ({ partition, view, settings }) => buildPartitionFindings(partition, view, settings.profile),
@@ -109,36 +107,6 @@ function detectMemberListMismatch(
     cause:
       'A resize or reconfiguration has not reached all pods, so the quorum-probe sidecars and probably the servers have different member lists.',
     remedy: `If a resize is stuck, follow "If a resize went wrong" in deploy/OPERATIONS.md. ${formatFindingRemedy('member-list-mismatch', { SETTING: memberList })}${memberListChanges === null ? '' : ` ${formatSentence(memberListChanges)}`}`,
-  };
-}
-
-/**
- * Detects a network partition from timeouts of requests to the other members' sidecars, before the
- * server's own TCP connections show it.
- */
-function detectIsolatedMember(evaluation: Evaluation): FindingWithoutSeverity | null {
-  const { observation, settings, quorumStatus } = evaluation;
-  return buildIsolationFinding(quorumStatus.isolation, observation.nowMs, settings.profile.advice);
-}
-
-export function buildIsolationFinding(
-  isolation: NetworkIsolationStatus,
-  nowMs: number,
-  { givesUp }: TroubleshootingAdvice,
-): FindingWithoutSeverity | null {
-  if (isolation.kind !== 'isolated') return null;
-  return {
-    code: 'isolated',
-    certainty: 'suspected',
-    summary: `A network partition isolates this member: no packets arrive from ${formatNameList(isolation.silent)}.`,
-    evidence: truncateList(
-      isolation.silent.map(
-        (name) =>
-          `${name}: its quorum-probe sidecar responded within the last 30 s, and now every request times out`,
-      ),
-    ),
-    cause: `The network between this pod and a majority of its peers has dropped packets for ${((nowMs - isolation.sinceMs) / 1000).toFixed(1)} s. A reachable peer would have refused the connection or returned an error.`,
-    remedy: `${formatFindingRemedy('isolated')}${givesUp === null ? '' : ` The server itself detects the partition only ${givesUp}.`}`,
   };
 }
 

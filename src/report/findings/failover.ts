@@ -17,15 +17,29 @@ function detectMissingCandidate({
   settings,
   history,
 }: Evaluation): FindingWithoutSeverity | null {
-  const obstacles = getFreshServerStatus(observation)?.status.failover?.obstacles ?? [];
-  const [first] = obstacles;
+  const { obstacles = [], dataRisks = [] } =
+    getFreshServerStatus(observation)?.status.failover ?? {};
+  const risks = [...dataRisks, ...obstacles];
+  const [first] = risks;
   if (first === undefined) return null;
-  const { announceReplica = '' } = settings.profile.advice;
-  return {
+  const { announceReplica = '', excludeReplica = '' } = settings.profile.advice;
+  const common = {
     code: 'no-failover-candidate',
     certainty: isOneShotScan(history) ? 'suspected' : 'confirmed',
+    evidence: risks.map((risk) => `server status: ${risk}`),
+  } as const;
+  if (dataRisks.length > 0)
+    return {
+      ...common,
+      summary: `${formatSentence(first)} The other servers would then copy its empty or old data, which erases theirs.`,
+      cause:
+        'The replica is still copying the data, or it cannot replicate, for example because its password is wrong. The voters skip a replica whose link has been down for long, but not one that never had a link.',
+      remedy:
+        `Do not restart the primary, and back up its data. Keep that replica from being promoted until it has synced, and read its log. ${excludeReplica}`.trimEnd(),
+    };
+  return {
+    ...common,
     summary: `${formatSentence(first)} Writes would stop if the primary failed.`,
-    evidence: obstacles.map((obstacle) => `server status: ${obstacle}`),
     cause:
       'The replicas are down, are not in sync or may not be promoted, or the voters know them by addresses at which they cannot be reached.',
     remedy: `${formatFindingRemedy('no-failover-candidate')} ${announceReplica}`.trimEnd(),

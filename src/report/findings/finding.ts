@@ -28,6 +28,8 @@ export interface FindingWithoutSeverity {
    * detected is moved ahead of this finding in the report.
    */
   readonly explainedBy?: readonly FindingCode[];
+  /** The names or addresses of the peers whose silence is the only evidence of this finding. */
+  readonly unansweredPeers?: readonly string[];
 }
 
 export type CauseAndRemedy = Pick<FindingWithoutSeverity, 'cause' | 'remedy' | 'explainedBy'>;

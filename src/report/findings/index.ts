@@ -2,6 +2,7 @@ import type { Finding } from '../../model/report.ts';
 import { type FindingCode, hasTrait } from '../../problems/findings.ts';
 import { isOneShotScan, type TrackedConditionKey } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
+import { attributeSilenceToAbsentPods } from './absent-pods.ts';
 import { detectSlowAmbientElections } from './ambient-elections.ts';
 import { CAPACITY_DETECTORS } from './capacity.ts';
 import { listAwaitedPeerSymptoms } from './coordinator.ts';
@@ -18,8 +19,10 @@ import {
   isInStartupOrElectionGracePeriod,
   listStartupAndOutageConditions,
 } from './grace-period.ts';
+import { detectIsolatedMember } from './isolation.ts';
 import { CONNECT_FAILURE_DETECTORS } from './join.ts';
 import { CONNECTION_PROBLEM_DETECTORS, listMissingPeerSymptoms } from './links.ts';
+import { attributeToLoneServer } from './lone-server.ts';
 import { listMemberListSymptoms, MEMBER_DETECTORS } from './member-names.ts';
 import { listMeshFaultSymptoms, MESH_DETECTORS } from './mesh.ts';
 import {
@@ -70,6 +73,7 @@ const DETECTORS: readonly ProblemDetector[] = [
   detectUnverifiedMeshPath,
   detectSlowAmbientElections,
   ...MESH_DETECTORS,
+  detectIsolatedMember,
   ...ENSEMBLE_DETECTORS,
   detectUnreachablePeerSidecars,
   detectUncomparedData,
@@ -111,7 +115,8 @@ function rankFindings(
   evaluation: Evaluation,
 ): Finding[] {
   const isTransient = isInStartupOrElectionGracePeriod(evaluation);
-  const drafts = lasting
+  const drafts = attributeSilenceToAbsentPods(lasting, evaluation)
+    .map((draft) => attributeToLoneServer(draft, evaluation))
     .map((draft) => appendNotServingReason(draft, evaluation.observation))
     .map((draft) =>
       isTransient && hasTrait(draft.code, 'normal-in-election')

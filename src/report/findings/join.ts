@@ -93,6 +93,7 @@ function detectConnectTimeouts(evaluation: Evaluation): FindingWithoutSeverity |
         ),
       ),
     ],
+    unansweredPeers: targets.map(({ address }) => address),
     ...explainDroppedPackets(evaluation, targets),
   };
 }

@@ -116,6 +116,7 @@ function detectStalledLink(evaluation: Evaluation): FindingWithoutSeverity | nul
   return {
     ...found,
     summary: `Established connections get no response from ${names}. ${bytes === 0 ? 'Keepalive probes' : `${bytes} bytes of data`} are being retransmitted.`,
+    unansweredPeers: rows.map(({ remote }) => remote.address),
     cause:
       'Packets between the pods are dropped without a reset, because of a network partition or because the peer or its node has failed. A server without its own timeout waits about 15 minutes for the kernel to give up (net.ipv4.tcp_retries2).',
     remedy: mustRestart
@@ -159,6 +160,7 @@ function detectSilentPeer(evaluation: Evaluation): FindingWithoutSeverity | null
       ...formatSockets(peers.flatMap(getPeerSockets)),
       ...silences.map(describeSilence),
     ]),
+    unansweredPeers: isLocalFault ? [] : peers,
     cause: isLocalFault
       ? `This member's own process is hung. The peers only reply to heartbeats, and ${title} in this pod has not sent any.`
       : `Either a network partition separates the pods, or the peer's process is hung. The connection alone does not show which.${advice.givesUp === null ? '' : ` ${title} itself detects the failure ${advice.givesUp}.`}`,
@@ -214,6 +216,7 @@ function detectMissingPeers(evaluation: Evaluation): FindingWithoutSeverity | nu
     certainty: getCertaintyThatSocketIsAbsent(evaluation),
     summary: `These peers are missing from the quorum: ${missing}.`,
     evidence: formatPeerConnectionEvidence(evaluation),
+    unansweredPeers: peers.map(({ name }) => name),
     cause: `${describeMissingPeers(evaluation, peers)}${isMeshConfigUnknown(evaluation) ? ' The mesh may also reject a peer, for example if its pod has no mesh proxy.' : ''}${leftover}`,
     remedy: `${formatFindingRemedy('peer-missing')}${members.length > 0 ? '' : ' Set --members, or --service and --replicas, to see the names of the missing peers.'}`,
   };

@@ -31,6 +31,11 @@ import { findLocalMemberMissingFromDns } from '../../quorum/readiness/evaluate-r
 import { formatNameList, truncateList } from '../../util/pure/lists.ts';
 import { quoteShellArgument } from '../../util/pure/shell.ts';
 import { formatPortNumbersForRole, formatSocketEvidence } from '../format.ts';
+import {
+  ABSENT_PODS_EXPLANATION,
+  describeAbsentPods,
+  listPodsAbsentFromQuorum,
+} from './absent-pods.ts';
 import { getRequiredDurationMs, hasSymptomLasted } from './durations.ts';
 import type { FindingWithoutSeverity, ProblemDetector } from './finding.ts';
 import { isTargetSuperseded } from './peer-facts.ts';
@@ -60,6 +65,8 @@ export function listMemberListSymptoms(evaluation: Evaluation): TrackedCondition
   const conditions: TrackedConditionKey[] = [];
   for (const { name } of evaluation.members.filter(isUnresolved))
     conditions.push(`finding members-unresolved ${name}`);
+  for (const { name } of evaluation.members.filter(isLookupFailing))
+    conditions.push(`finding quorum-at-risk ${name}`);
   for (const { link } of listLinksToNonMembers(evaluation))
     conditions.push(`finding stale-peer-address ${link.key}`);
   if (isPodUnlisted(evaluation)) conditions.push('finding not-a-member self');
@@ -140,6 +147,16 @@ export function listUnresolvedMembers({ members, history }: Evaluation): Member[
 }
 
 function detectUnresolvedMembers(evaluation: Evaluation): FindingWithoutSeverity | null {
+  const absent = listPodsAbsentFromQuorum(evaluation);
+  // A name that has resolved before is spelled correctly and its pod has existed, so no grace period applies.
+  if (absent.some(({ addresses }) => addresses.length > 0))
+    return {
+      code: 'members-unresolved',
+      certainty: 'suspected',
+      summary: describeAbsentPods(absent),
+      evidence: formatDnsResults(absent),
+      ...ABSENT_PODS_EXPLANATION,
+    };
   const unresolved = listUnresolvedMembers(evaluation);
   if (unresolved.length === 0) return null;
   const isDnsFailing = unresolved.every(({ answer }) => answer?.kind === 'failed');
@@ -189,19 +206,28 @@ function detectUnpublishedPod(evaluation: Evaluation): FindingWithoutSeverity | 
   };
 }
 
-/** Detects connected members whose names no longer resolve. */
+/**
+ * The lookup fails only if the server's would too. glibc still returns the address, though late, if
+ * only the AAAA query or the queries for other search domains get no answer.
+ */
+function isLookupFailing({ answer }: Member): boolean {
+  return answer !== null && answer.kind !== 'published';
+}
+
+/** Detects connected members whose names no longer resolve, because they are missing or DNS does not answer. */
 function detectRemovedNames({
   members,
   peers,
   quorumStatus,
-  observation: { nowMs },
+  history,
 }: Evaluation): FindingWithoutSeverity | null {
+  if (isOneShotScan(history)) return null;
   const linked = peers.flatMap(({ name, status }) => (status === 'linked' ? [name] : []));
   const gone = members.filter(
-    ({ name, answer }) =>
-      answer?.kind === 'unpublished' &&
-      nowMs - answer.sinceMs >= REMOVED_NAME_GRACE_MS &&
-      linked.includes(name),
+    (member) =>
+      isLookupFailing(member) &&
+      hasConditionLasted(history, `finding quorum-at-risk ${member.name}`, REMOVED_NAME_GRACE_MS) &&
+      linked.includes(member.name),
   );
   if (gone.length === 0 || quorumStatus.inQuorum.kind !== 'in') return null;
   return {
@@ -213,6 +239,12 @@ function detectRemovedNames({
       'The headless Service was deleted, its selector no longer matches these pods, or it does not publish unready pods.',
     remedy:
       'Compare the selector of the headless Service with the labels of the pods (kubectl get endpointslices), and set publishNotReadyAddresses: true on it.',
+    ...(gone.every(({ answer }) => answer?.kind === 'failed') && {
+      cause:
+        "This pod's DNS queries get no answer or an error. The cluster's DNS servers are down, or a network policy that isolates egress does not allow DNS.",
+      remedy:
+        "Restart no member until the names resolve. Check the cluster's DNS pods (kubectl get pod -n kube-system), and allow egress to them on port 53, for UDP and TCP, in the network policies of this pod.",
+    }),
   };
 }
 

@@ -9,6 +9,7 @@ import type { ConfiguredPeer } from '../../quorum/local/quorum-status.ts';
 import { findMemberByAddress } from '../../quorum/members/resolve-members.ts';
 import { groupBy } from '../../util/pure/collections.ts';
 import { formatNameList } from '../../util/pure/lists.ts';
+import { describeAbsentPods, includesPeer, listAbsentPods } from './absent-pods.ts';
 
 /**
  * Counts the peers that have an established connection. If a mesh proxy hides the source addresses,
@@ -122,7 +123,11 @@ export function describeMissingPeers(
   peers: readonly ConfiguredPeer[],
 ): string {
   const { observation, settings } = evaluation;
-  const groups = groupBy(peers, ({ name, status }) => {
+  const absent = listAbsentPods(evaluation).filter(({ name }) =>
+    peers.some((peer) => peer.name === name),
+  );
+  const existing = peers.filter(({ name }) => !includesPeer(absent, name));
+  const groups = groupBy(existing, ({ name, status }) => {
     const report = getPeerReport(observation, name);
     if (status === 'syncing') return 'faulty';
     if (report === null || report.verdict === 'unknown') return 'unknown';
@@ -133,7 +138,7 @@ export function describeMissingPeers(
     ['stopped', 'faulty', 'running', 'unknown'] as const
   ).map((state) => formatNameList((groups.get(state) ?? []).map(({ name }) => name)));
   const { memberList } = settings.profile.advice;
-  const sentences: string[] = [];
+  const sentences = absent.length === 0 ? [] : [describeAbsentPods(absent)];
   if (stopped) sentences.push(`The server is not running on ${stopped}.`);
   if (faulty)
     sentences.push(

@@ -22,6 +22,12 @@ import type { Evaluation } from '../../quorum/evaluation.ts';
 import { getPeerReport } from '../../quorum/local/peer-report.ts';
 import { formatNameList } from '../../util/pure/lists.ts';
 import { formatEndpoint, formatPeer, formatPeerPorts } from '../format.ts';
+import {
+  explainByAbsentPods,
+  includesPeer,
+  listAbsentPods,
+  listPodsAbsentFromQuorum,
+} from './absent-pods.ts';
 import { detectFormerVoters } from './failover.ts';
 import {
   type CauseAndRemedy,
@@ -38,6 +44,7 @@ import {
   listConnectFailures,
   listPeerEndpoints,
 } from './join.ts';
+import { explainLoneServer } from './lone-server.ts';
 import { adviseExcludingPorts, formatFilteredPorts } from './mesh-remedies.ts';
 import {
   areAllPeersUnreachable,
@@ -74,11 +81,15 @@ export const HUNG_SERVER_EXPLANATION: CauseAndRemedy = {
  * so the causes with the strongest evidence come first.
  */
 const EXPLAINERS: readonly ((evaluation: Evaluation) => CauseAndRemedy | null)[] = [
+  explainTooFewPods,
   explainIsolation,
   explainHungServer,
   explainProxyAsPeer,
   explainFormerVoters,
   explainTimeouts,
+  // Unanswered attempts to reach its seeds explain why a server knows no other member.
+  (evaluation) =>
+    listUnansweredDiscoveryAttempts(evaluation).length > 0 ? null : explainLoneServer(evaluation),
   (evaluation) => addMeshHint(explainHandshakes(evaluation), evaluation),
   explainJoinFailure,
   (evaluation) => addMeshHint(explainElection(evaluation), evaluation),
@@ -105,6 +116,11 @@ function explainMissingPeers(evaluation: Evaluation): CauseAndRemedy {
     remedy: adviseCheckingPeers(evaluation),
     explainedBy: [...NETWORK_FAULT_FINDING_CODES, ...CONFIGURATION_CAUSES],
   };
+}
+
+export function explainTooFewPods(evaluation: Evaluation): CauseAndRemedy | null {
+  const absent = listPodsAbsentFromQuorum(evaluation);
+  return absent.length === 0 ? null : explainByAbsentPods(absent);
 }
 
 function explainIsolation(evaluation: Evaluation): CauseAndRemedy | null {
@@ -188,10 +204,11 @@ function explainTimeouts(evaluation: Evaluation): CauseAndRemedy | null {
   const pending = sockets.links.filter(
     (link) => isPendingConnect(link) && isConnectionSeenInTwoScans(link, history),
   );
+  const absent = listAbsentPods(evaluation);
   const targets = selectTargetsBlockingQuorum(evaluation, [
     ...listPeerEndpoints(pending),
     ...listConnectFailures(evaluation, 'timeout'),
-  ]);
+  ]).filter(({ address }) => !includesPeer(absent, address));
   if (targets.length === 0) return null;
   const { cause, remedy } = explainDroppedPackets(evaluation, targets);
   return {
@@ -240,7 +257,7 @@ function explainElection(evaluation: Evaluation): CauseAndRemedy | null {
       cause:
         'This member cannot serve until it has a leader. It reaches enough voters to elect one, so either an election is in progress, or this member cannot complete it, for example because a disk is full or stalled.',
       remedy: `An election normally takes a few seconds. If this lasts longer, read the servers' logs, check their disks, and check that the members reach each other on the ${formatPeerPorts(evaluation)}.`,
-      explainedBy: ['commits-stalled'],
+      explainedBy: ['commits-stalled', 'srvr-disagrees'],
     };
   }
   const missing = explainMissingPeers(evaluation);
@@ -297,13 +314,15 @@ function explainOneWayLinks(evaluation: Evaluation): CauseAndRemedy | null {
 
 /**
  * Explains a missing quorum if the sidecars of all disconnected peers report that their servers are
- * not running.
+ * not running. A pod that does not exist has no sidecar to ask.
  */
 function explainStoppedPeers(evaluation: Evaluation): CauseAndRemedy | null {
   const peers = listPeersWithoutWorkingConnection(evaluation);
+  const absent = listAbsentPods(evaluation);
+  const existing = peers.filter(({ name }) => !includesPeer(absent, name));
   const areStopped =
-    peers.length > 0 &&
-    peers.every(({ name }) => getPeerReport(evaluation.observation, name)?.role === 'absent');
+    existing.length > 0 &&
+    existing.every(({ name }) => getPeerReport(evaluation.observation, name)?.role === 'absent');
   if (!areStopped) return null;
   return {
     cause: describeMissingPeers(evaluation, peers),

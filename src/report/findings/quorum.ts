@@ -12,6 +12,7 @@ import {
   formatSocketEvidence,
   formatSockets,
 } from '../format.ts';
+import { explainByAbsentPods, includesPeer, listAbsentPods } from './absent-pods.ts';
 import { addElectionRace } from './ambient-elections.ts';
 import {
   type CauseAndRemedy,
@@ -29,6 +30,7 @@ import {
 import {
   adviseCheckingPeers,
   explainMissingQuorum,
+  explainTooFewPods,
   HUNG_SERVER_EXPLANATION,
   listConnectionsToProxy,
   listUnansweredDiscoveryAttempts,
@@ -127,7 +129,12 @@ function describeLostLeader(evaluation: Evaluation, link: Link): FindingWithoutS
     remedy: `Check that ${leader} is running and reachable from this pod (network policy, node, proxy). If it has failed, the remaining members elect a new leader automatically.`,
     explainedBy: NETWORK_FAULT_FINDING_CODES,
   };
-  const explanation = isClosed ? addElectionRace(lostConnection, evaluation) : lostConnection;
+  const absent = listAbsentPods(evaluation);
+  const explanation = includesPeer(absent, link.peer ?? '')
+    ? explainByAbsentPods(absent)
+    : isClosed
+      ? addElectionRace(lostConnection, evaluation)
+      : lostConnection;
   return {
     code: 'no-quorum',
     certainty: 'confirmed',
@@ -163,6 +170,6 @@ function detectLeaderWithoutQuorum(evaluation: Evaluation): FindingWithoutSeveri
     evidence: formatPeerConnectionEvidence(evaluation),
     ...(history.isServerHung
       ? HUNG_SERVER_EXPLANATION
-      : addElectionRace(lostFollowers, evaluation)),
+      : (explainTooFewPods(evaluation) ?? addElectionRace(lostFollowers, evaluation))),
   };
 }

@@ -8,7 +8,7 @@ import { isOneShotScan } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { toInQuorumFlag } from '../../quorum/local/in-quorum.ts';
 import { isServerFaultTheOnlyProblem } from '../../quorum/local/quorum-status.ts';
-import { getFreshServerStatus } from '../../quorum/local/server-faults.ts';
+import { getFreshServerStatus, hasServerAnswered } from '../../quorum/local/server-faults.ts';
 import { doesLeaderServeClients } from '../../quorum/members/resolve-members.ts';
 import { formatServerStatus, formatSocketEvidence } from '../format.ts';
 import { detectMissingCoordinator } from './coordinator.ts';
@@ -17,6 +17,7 @@ import {
   HUNG_SERVER_REMEDY,
   type ProblemDetector,
 } from './finding.ts';
+import { describeOtherPorts } from './other-ports.ts';
 import { detectRejectedConnections, detectRejectedWork } from './refusals.ts';
 
 /** Detects problems that the local server reports about itself. */
@@ -34,11 +35,8 @@ export const SERVER_STATUS_DETECTORS: readonly ProblemDetector[] = [
   detectSrvrDisagreement,
 ];
 
-function detectUnresponsiveServer({
-  observation,
-  quorumStatus,
-  history,
-}: Evaluation): FindingWithoutSeverity | null {
+function detectUnresponsiveServer(evaluation: Evaluation): FindingWithoutSeverity | null {
+  const { observation, quorumStatus, history, settings } = evaluation;
   const server = getFreshServerStatus(observation);
   if (quorumStatus.fault !== 'hung' || server === null) return null;
   if (server.status.state !== 'unresponsive' && !server.status.isAwaitingPeer) return null;
@@ -49,7 +47,7 @@ function detectUnresponsiveServer({
     !history.isServerHung
   )
     return null;
-  return {
+  const finding: FindingWithoutSeverity = {
     code: 'server-unresponsive',
     certainty: 'confirmed',
     summary: 'The server listens but does not respond to status requests.',
@@ -62,6 +60,16 @@ function detectUnresponsiveServer({
       'The server is hung, starved of CPU, or short of memory. Some servers also do not respond until they have joined their cluster.',
     remedy: HUNG_SERVER_REMEDY,
     explainedBy: ['file-descriptors-exhausted'],
+  };
+  // A single scan cannot know whether the server has answered before.
+  if (isOneShotScan(history) || hasServerAnswered(evaluation)) return finding;
+  return {
+    ...finding,
+    summary:
+      'The server listens but has never answered a status request, so it may not have joined its cluster.',
+    cause:
+      'Some servers do not respond until they have joined their cluster or loaded their data. The server may also have hung before quorum-probe first queried it.',
+    remedy: `Read the server's log first (kubectl logs, or quorum-probe diagnose), and compare its member list with those of the other members (${settings.profile.advice.memberList}). If the log shows that it has joined: ${HUNG_SERVER_REMEDY}`,
   };
 }
 
@@ -232,7 +240,7 @@ function detectSrvrDisagreement(evaluation: Evaluation): FindingWithoutSeverity 
   return {
     code: 'srvr-disagrees',
     certainty: 'confirmed',
-    summary: `The sockets show that this member is ${inQuorum.kind === 'in' ? '' : 'not '}in a quorum (role: ${formatRole(role)}), but the server ${claim}.`,
+    summary: `The sockets show that this member is ${inQuorum.kind === 'in' ? '' : 'not '}in a quorum (role: ${formatRole(role)}), but the server ${claim}.${inQuorum.kind === 'in' ? '' : describeOtherPorts(evaluation)}`,
     evidence: [`srvr: the server ${claim}`, ...formatSocketEvidence(evaluation.sockets.links)],
     cause:
       'The server is still syncing with its leader, is hung, or serves on ports that quorum-probe does not watch.',

@@ -13,6 +13,7 @@ import {
   getCertaintyThatSocketIsAbsent,
   type ProblemDetector,
 } from './finding.ts';
+import { describeOtherPorts } from './other-ports.ts';
 import { detectUnreachableListeners } from './unreachable-listeners.ts';
 
 /** Detects problems with the local server's listeners, socket owners and certificate. */
@@ -73,7 +74,7 @@ function detectAbsentServer(evaluation: Evaluation): FindingWithoutSeverity | nu
         ? 'client-port-closed'
         : 'peer-port-closed',
     certainty: getCertaintyThatSocketIsAbsent(evaluation),
-    summary: `${profile.title} is not listening on any of its ports: ${ports}.`,
+    summary: `${profile.title} is not listening on any of its ports: ${ports}.${describeOtherPorts(evaluation)}`,
     evidence: formatListeners(evaluation),
     cause: `The server process is not running, has not started yet, or uses other ports.${open === '' ? '' : ` The listener on ${open} belongs to another process or to a non-voting member (--observers).`}`,
     remedy: adviseCheckingServer(evaluation, spec),
@@ -88,7 +89,7 @@ function detectClosedClientPort(evaluation: Evaluation): FindingWithoutSeverity 
   return {
     code: 'client-port-closed',
     certainty: getCertaintyThatSocketIsAbsent(evaluation),
-    summary: `${profile.title} is not listening on its ${spec.title} ${formatPortNumbersForRole(evaluation, spec.role)}.`,
+    summary: `${profile.title} is not listening on its ${spec.title} ${formatPortNumbersForRole(evaluation, spec.role)}.${describeOtherPorts(evaluation)}`,
     evidence: formatListeners(evaluation),
     cause: 'The server is starting, uses another port number, or opens this port only in a quorum.',
     remedy: adviseCheckingServer(evaluation, spec),
@@ -116,7 +117,7 @@ function detectClosedPeerPorts(evaluation: Evaluation): FindingWithoutSeverity[]
       hasReducedSeverity:
         mayBeAlone && !hasConditionLasted(history, 'server-running', FIRST_STATUS_MS),
       certainty: mayBeAlone ? 'suspected' : getCertaintyThatSocketIsAbsent(evaluation),
-      summary: `This server is not listening on its ${port}, so other members cannot connect to it.`,
+      summary: `This server is not listening on its ${port}, so other members cannot connect to it.${describeOtherPorts(evaluation)}`,
       evidence: formatListeners(evaluation),
       cause: spec.closedWhile === undefined ? cause : `${spec.closedWhile} Otherwise: ${cause}`,
       remedy: `${mayBeAlone ? 'If this server is meant to run alone, set --ensemble-size 1. ' : ''}${formatFindingRemedy('peer-port-closed', { SETTING: settings.profile.advice.memberList, ROLE: spec.role })}${adviseOnOtherAddresses(evaluation, spec)}`,

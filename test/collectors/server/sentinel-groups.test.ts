@@ -57,6 +57,35 @@ for (const [situation, master, replicas, expected] of [
   });
 }
 
+const NEVER_SYNCED = { 'master-link-status': 'err', 'master-link-down-time': '-1000' };
+const [PREFERRED, USUAL] = [{ 'slave-priority': '10' }, { 'slave-priority': '100' }];
+
+for (const [situation, replicas, isRisk] of [
+  ['is the only one', [NEVER_SYNCED], true],
+  ['is the only reachable one', [NEVER_SYNCED, UNREACHABLE], true],
+  ['is preferred to a synced one', [{ ...NEVER_SYNCED, ...PREFERRED }, USUAL], true],
+  ['ranks with a synced one', [{ ...NEVER_SYNCED, ...USUAL }, USUAL], false],
+  ['may not be promoted', [{ ...NEVER_SYNCED, 'slave-priority': '0' }, USUAL], false],
+] as const) {
+  test(`a replica that has never synced and ${situation} is ${isRisk ? 'a' : 'no'} risk to the data`, async (t) => {
+    const port = await serveSentinel(t, [{ 'num-slaves': String(replicas.length) }], replicas);
+    const { failover } = await queryStatus('redis-sentinel', port);
+    assert.ok(failover);
+    assert.equal(failover.obstacles, undefined);
+    assert.match(failover.dataRisks?.join() ?? '', isRisk ? /not synced.*192.0.2.2:6379/ : /^$/);
+  });
+}
+
+test('a sentinel is alone only if it has never heard of another one', async (t) => {
+  for (const [others, isAlone] of [
+    ['0', true],
+    ['2', undefined],
+  ] as const) {
+    const port = await serveSentinel(t, [{ 'num-other-sentinels': others }]);
+    assert.equal((await queryStatus('redis-sentinel', port)).isAlone, isAlone);
+  }
+});
+
 test('the replicas of several masters are listed in turn, and not with every query', async (t) => {
   const commands: string[] = [];
   const port = await serveSentinel(t, [{}, { name: 'cache' }], [UNREACHABLE], commands);

@@ -11,10 +11,8 @@ import { redisCluster } from '../../../src/profiles/redis-cluster.ts';
 import { zookeeper } from '../../../src/profiles/zookeeper.ts';
 import type { PeerReportFreshness } from '../../../src/quorum/ensemble/report-timing.ts';
 import { buildEnsembleView } from '../../../src/quorum/ensemble/view.ts';
-import {
-  buildIsolationFinding,
-  detectEnsembleFindings,
-} from '../../../src/report/findings/ensemble.ts';
+import { detectEnsembleFindings } from '../../../src/report/findings/ensemble.ts';
+import { buildIsolationFinding } from '../../../src/report/findings/isolation.ts';
 import { createBlankReport, createLeaderReport } from '../../http/sample-report.ts';
 import {
   answered,
