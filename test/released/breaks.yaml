@@ -545,13 +545,16 @@
 - what: "`quorum_probe_primary` is 0 for a Redis master that is loading or rejects writes, and for a server with `--ensemble-size 1`."
   wasWrong: A successful failover and independent servers paged as a split brain.
   why: Only servers that accept the same writes can diverge.
-  do: To find a Redis master regardless of its state, read `quorum.dataServer.role` in the report.
+  do: To find a Redis master regardless of its state, read `quorum.dataServer.role` in the report. To find a single server, select `quorum_probe_member_role{role="standalone"}`.
   gone: []
   after: 0.7.0
 - what: The finding `split-brain-risk` compares only the voter lists that running servers or `--members-file` state.
   wasWrong: An outdated `--replicas` paged although the servers agreed.
   why: A sidecar's configuration is not its server's voter list.
-  do: Use `--ask server` or `--members-file`, and upgrade all sidecars of an ensemble before you resize it.
+  do: >-
+    Use `--ask server` or `--members-file`, and upgrade all sidecars of an ensemble before you resize it. With only `--ask peers`, which `inject --hold` sets, voter lists
+    that allow a split brain no longer page.
+  isRequired: true
   gone: []
   after: 0.7.0
 - what: With `--ask peers`, a standalone member without a second writer has the finding `accepts-writes-alone` instead of `multiple-writers`.
@@ -602,7 +605,49 @@
 - what: The ZooKeeper examples set `ZK_SERVER_HEAP` to 768, raise `maxClientCnxns` and purge old snapshots.
   wasWrong: The heap nearly equalled the memory limit, a mesh allowed only 60 clients, and the volume filled up.
   why: People run the examples in production.
-  do: Expect a rolling update. If your overlay changes the memory limit, set `ZK_SERVER_HEAP` to three quarters of it.
+  do: Expect a rolling update. The purge deletes all but the newest snapshots, so copy older ones first if you restore from them. If your overlay changes the memory limit, set `ZK_SERVER_HEAP` to three quarters of it.
   isRequired: true
   gone: []
   after: 0.7.0
+- what: For Sentinel, `scan --ensemble` prints the role of a master as `member, primary`.
+  wasWrong: The table did not show which Redis accepts the writes.
+  why: A repair depends on which pod is the master.
+  do: If a script splits the table's columns, read `-o json` instead.
+  gone: []
+  after: 0.7.0
+- what: If separate policies restrict ingress and egress, `inject --policy` prints a second NetworkPolicy with the suffix `-egress`.
+  wasWrong: One policy for both directions could outlive one of those that it supplemented, and then isolate the pods.
+  why: Each supplement is owned by the policies of its own direction.
+  do: If a script deletes the policy by its name, delete both.
+  gone: []
+  after: 0.7.0
+- what: The image of 0.7.0 rejects the variable that `inject --gate` adds to a Parallel StatefulSet.
+  changesResult: false
+  why: A sidecar rejects variables that it does not know.
+  do: To roll back, apply the manifest of 0.7.0 together with its image.
+  gone: []
+  after: 0.7.0
+- what: "`diagnose` exits with 1 if the Sentinels also monitor a master without a replica."
+  wasWrong: It called a group healthy that could not fail over.
+  why: The finding `no-failover-candidate` covers every monitored group.
+  do: Add a replica, or remove that group from the Sentinels.
+  gone: []
+  after: 0.7.0
+- what: A member whose quorum is lost because the other pods have left DNS reports `members-unresolved` instead of `isolated`, `stalled-link`, `silent-peer` and `peer-connecting`.
+  wasWrong: The findings blamed the network for pods that did not exist.
+  why: Packets to a deleted pod are lost as in a partition.
+  do: If a rule of your own selects those findings, add that code.
+  gone: []
+  after: 0.8.0
+- what: "`quorum-at-risk` is also reported if DNS has not answered for two minutes, so the hold and `rollout` then wait."
+  wasWrong: The sidecar was healthy although a restarted member could not have found its peers.
+  why: A failed lookup has the same effect as a missing name.
+  do: If a NetworkPolicy isolates the pods' egress, allow port 53.
+  gone: []
+  after: 0.8.0
+- what: A ZooKeeper that is bound to the pod's address no longer sets `quorum_probe_writes_failing` if only that address is at `maxClientCnxns`.
+  wasWrong: QuorumWritesFailing paged although all other clients could write.
+  why: The test connection came from the limited address.
+  do: Expect the warning `client-connection-limit` instead, as in 0.7.0.
+  gone: []
+  after: 0.8.0

@@ -34,6 +34,7 @@ export const GENERATED_BLOCKS: readonly GeneratedBlock[] = [
   { page: 'CHANGELOG.md', name: 'upgrading-from-0.5.0', text: renderUpgradeNotes('0.5.0') },
   { page: 'CHANGELOG.md', name: 'upgrading-from-0.6.0', text: renderUpgradeNotes('0.6.0') },
   { page: 'CHANGELOG.md', name: 'upgrading-from-0.7.0', text: renderUpgradeNotes('0.7.0') },
+  { page: 'CHANGELOG.md', name: 'upgrading-from-0.8.0', text: renderUpgradeNotes('0.8.0') },
   { page: 'README.md', name: 'statefulset', text: renderStatefulSetFields() },
   { page: 'deploy/README.md', name: 'page-route', text: renderPageRoute() },
   { page: 'deploy/LOG-CODES.md', name: 'log-codes', text: renderLogCodes() },
