@@ -19,6 +19,7 @@ const COMMITS = {
   '0.5.0': '247a63dc',
   '0.6.0': 'c5311477',
   '0.7.0': '9e9c0ac8',
+  '0.8.0': '0bee88f0',
 };
 const commandsSchema = z.object({ serve: z.record(z.string(), z.unknown()) });
 const SET = formatSet();
