@@ -1,4 +1,5 @@
 /** The shared parts of the clients in `systems/`. A client must run in the fabric's namespace. */
+import { statSync } from 'node:fs';
 import { openConnection } from '../../../src/collectors/server/connection.ts';
 import type { Place } from './system.ts';
 
@@ -40,20 +41,28 @@ export async function sendJson(
   return { ok: response.ok, text: await response.text() };
 }
 
+/** From any other network namespace, a pod's address would lead out of the lab. */
+export function getReachableAddress({ pod, fabric }: Place): string {
+  const expected = statSync(`/run/netns/${fabric.namespace}`, { throwIfNoEntry: false });
+  if (expected?.ino === statSync('/proc/self/ns/net').ino) return pod.address;
+  throw new Error(`this client must run in the namespace ${fabric.namespace}; use runInPod instead`);
+}
+
 /** Returns a function that sends a JSON request to one port of a member. */
 export function createHttpClient(port: number) {
-  return ({ pod }: Place, path: string, options?: RequestOptions) =>
-    sendJson(`http://${pod.address}:${port}${path}`, options);
+  return async (place: Place, path: string, options?: RequestOptions) =>
+    sendJson(`http://${getReachableAddress(place)}:${port}${path}`, options);
 }
 
 /** Opens a TCP connection to a member, passes it to `use` and closes it afterwards. */
 export async function useConnection<Value>(
-  { pod }: Place,
+  place: Place,
   port: number,
   use: (connection: ReturnType<typeof openConnection>) => Promise<Value>,
   timeoutMs = WRITE_TIMEOUT_MS,
 ): Promise<Value> {
-  const connection = openConnection({ host: pod.address, port, timeoutMs, maxBytes: 65_536 });
+  const host = getReachableAddress(place);
+  const connection = openConnection({ host, port, timeoutMs, maxBytes: 65_536 });
   try {
     return await use(connection);
   } finally {
