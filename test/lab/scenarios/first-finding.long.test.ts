@@ -24,7 +24,6 @@ import { hasFinding, type PodState } from '../harness/watch.ts';
 import { getWorkspace } from '../harness/workspace.ts';
 import { etcd } from '../systems/etcd/etcd.ts';
 import { defineCluster, redisSentinel, runCli } from '../systems/redis/redis.ts';
-import { waitForDiscovery } from '../systems/redis/sentinel-client.ts';
 import { defineZooKeeper } from '../systems/zookeeper/zookeeper.ts';
 
 const TIMEOUT_MS = 120_000;
@@ -175,7 +174,6 @@ describe('a lasting risk', { skip }, () => {
   it('is a replica that has never synced, until it may no longer be promoted', async (t) => {
     const ensemble = await startEnsemble(redisSentinel, [ASK]);
     t.after(() => ensemble.stop());
-    await waitForDiscovery(ensemble.members);
     const replica = getMember(ensemble, 1);
     await replica.server.stop();
     await appendFile(
