@@ -12,50 +12,36 @@ import { formatSummary } from '../lab/accuracy/summary.ts';
 import { skipWithout } from '../support/tools.ts';
 import { openBusyNamespace } from './busy-namespace.ts';
 import { checkCpuCgroupSupport } from './cpu-cgroup.ts';
-import { benchEvaluation } from './evaluation.ts';
 import { benchFleet } from './fleet.ts';
-import { openIdlePods } from './idle.ts';
 import { benchInstalled } from './installed.ts';
 import { benchMemory } from './memory.ts';
 import { checkMemoryCgroupSupport } from './memory-cgroup.ts';
 import { checkNamespaceSupport } from './network.ts';
 import { imageMajor, measuredMajors, type NodeRelease, nodeRelease } from './node-release.ts';
-import { benchPage } from './page.ts';
 import { benchSaturatedNode } from './saturated.ts';
 import { benchScan } from './scan.ts';
 import { benchCpuLimits } from './throttled.ts';
-import { measureTicks, tickTable } from './tick.ts';
 
 const PARTS = [
   'installed',
   'saturated',
   'throttled',
   'scan',
-  'tick',
-  'judge',
-  'idle',
-  'page',
   'memory',
   'fleet',
   'accuracy',
 ] as const;
-const NEIGHBOUR_SOCKETS = 100_000;
-const NEIGHBOUR = 'neighbour of 100,000 sockets';
 const FULL = {
   scan: [
     { sockets: 1_000, rounds: 21 },
     { sockets: 10_000, rounds: 11 },
-    { sockets: NEIGHBOUR_SOCKETS, rounds: 9 },
+    { sockets: 100_000, rounds: 9 },
   ],
-  tickRounds: 21,
-  judge: { rounds: 9, every: 1 },
   // The warm-up is long because V8 keeps compiling and the heap keeps growing for several minutes.
   // The measurement includes the renewal of the peer connections, which happens every five minutes.
   installed: { warmUpMs: 240_000, durationMs: 120_000 },
   saturated: { warmUpMs: 30_000, runs: 5, durationMs: 80_000 },
   throttledMs: 120_000,
-  idleMs: 60_000,
-  pageMs: 30_000,
   memory: { scrapes: 6_000, readersSeconds: 60 },
   fleet: [
     { pods: 1_000, intervalSeconds: 15, isKeepList: false, rounds: 6 },
@@ -64,13 +50,9 @@ const FULL = {
 };
 const QUICK: typeof FULL = {
   scan: FULL.scan.map(({ sockets }) => ({ sockets, rounds: 3 })),
-  tickRounds: 5,
-  judge: { rounds: 3, every: 5 },
   installed: { warmUpMs: 25_000, durationMs: 30_000 },
   saturated: { warmUpMs: 20_000, runs: 1, durationMs: 40_000 },
   throttledMs: 20_000,
-  idleMs: 15_000,
-  pageMs: 5_000,
   memory: { scrapes: 600, readersSeconds: 10 },
   fleet: FULL.fleet.map(({ isKeepList }) => ({
     pods: 100,
@@ -79,12 +61,8 @@ const QUICK: typeof FULL = {
     rounds: 4,
   })),
 };
-/**
- * The warm-up lets V8 collect its startup garbage and lets the sidecar measure the cost of a scan.
- */
-const WARM_UP_MS = 15_000;
 
-const HELP = `npm run bench -- [--only installed,saturated,throttled,scan,tick,judge,idle,page,memory,fleet,accuracy] [--against MAIN] [--quick]
+const HELP = `npm run bench -- [--only installed,saturated,throttled,scan,memory,fleet,accuracy] [--against MAIN] [--quick]
   --only LIST     run only these parts; by default all but accuracy, which takes over an hour
   --against MAIN  another build's dist/main.js, which the parts installed, saturated and memory also measure
   --members LIST  the ensemble sizes for the part installed (default: 3,9,30)
@@ -135,33 +113,16 @@ function findUnmetRequirement(parts: ReadonlySet<string>): string | null {
   );
 }
 
-/**
- * Runs the selected benchmarks. The idle cost is measured twice: before the scan benchmark fills a
- * neighbouring namespace with sockets, and afterwards.
- */
 async function bench(parts: ReadonlySet<string>, plan: typeof FULL): Promise<void> {
-  const undo: (() => Promise<void>)[] = [];
   const model = cpus()[0]?.model ?? 'unknown';
   printLine(`Node ${process.versions.node}, Linux ${release()}, ${cpus().length} × ${model}`);
-  try {
-    const idle = parts.has('idle') ? await openIdlePods() : null;
-    if (idle !== null) undo.push(idle.close);
-    await idle?.measure('quiet host', WARM_UP_MS, plan.idleMs);
-    const ticks = parts.has('tick') ? [await measureTicks('quiet host', plan.tickRounds)] : [];
-    if (idle !== null || parts.has('scan') || parts.has('tick')) {
-      const crowd = await openBusyNamespace();
-      undo.push(crowd.close);
-      if (parts.has('scan')) printLine(`### A full scan\n\n${await benchScan(crowd, plan.scan)}`);
-      await crowd.growTo(NEIGHBOUR_SOCKETS);
+  if (parts.has('scan')) {
+    const crowd = await openBusyNamespace();
+    try {
+      printLine(`### A full scan\n\n${await benchScan(crowd, plan.scan)}`);
+    } finally {
+      await crowd.close();
     }
-    if (parts.has('tick')) {
-      ticks.push(await measureTicks(NEIGHBOUR, plan.tickRounds));
-      printLine(`### A poll between full scans\n\n${tickTable(ticks)}`);
-    }
-    await idle?.measure(NEIGHBOUR, WARM_UP_MS, plan.idleMs);
-    if (idle !== null) printLine(`### Idle, probed every 5 s\n\n${idle.result()}`);
-  } finally {
-    for (const step of undo.reverse()) await step();
   }
   const builds = new Map([['gated probe', BUILT_PROGRAM]]);
   if (values.against !== undefined) builds.set('the other build', values.against);
@@ -183,13 +144,6 @@ async function bench(parts: ReadonlySet<string>, plan: typeof FULL): Promise<voi
     const { name, path: node } = await nodeRelease(imageMajor());
     const table = await benchCpuLimits(node, BUILT_PROGRAM, plan.throttledMs);
     printLine(`### Under a CPU limit: ${name}\n\n${table}`);
-  }
-  if (parts.has('judge')) {
-    const { rounds, every } = plan.judge;
-    printLine(`### Evaluating a full table\n\n${await benchEvaluation(rounds, every)}`);
-  }
-  if (parts.has('page')) {
-    printLine(`### Status page\n\n${await benchPage(WARM_UP_MS, plan.pageMs)}`);
   }
   if (parts.has('memory')) {
     const memory = await benchMemory(await loadNodeReleases(), plan.memory, values.against ?? null);

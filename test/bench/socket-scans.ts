@@ -39,12 +39,6 @@ export async function scanOthersByNetlink(): Promise<SocketTableReadResult> {
   return (await netlink).read({ ...NO_CLIENTS, ...WHOLE }, TIMING);
 }
 
-/** Refreshes the listeners and the connections of the last netlink scan. */
-export async function refreshKnownConnections(): Promise<unknown> {
-  netlink ??= openNetlinkSource(openNetlink);
-  return (await netlink).read({ ...OPTIONS, ...WHOLE, whole: false }, TIMING);
-}
-
 /** Runs one full scan of /proc, including the flooded client port. */
 export function scanOnce(): Promise<SocketTableReadResult> {
   return readProcSocketTables('/proc', PROC_NET_TCP_FILES, OPTIONS, TIMING);
