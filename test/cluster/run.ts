@@ -3,7 +3,8 @@
  * arguments select test files by a part of their name. `--provider` is `node` (Linux namespaces on
  * this machine), `kind`, or `none` (the kubeconfig's cluster). `--quick` runs only the cases that
  * CI runs, and `--shard=I/N` only the Ith of N equal shares of the files. `--at-once=N` runs
- * up to N of the files that can share a cluster side by side.
+ * up to N of the files that can share a cluster side by side. `--summaries=DIR` keeps the summary of
+ * each file in that folder, which must exist.
  */
 
 import { type ChildProcess, spawn } from 'node:child_process';
@@ -13,9 +14,11 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fetchTools } from '../deploy/tools.ts';
 import { runInLanes } from '../runner/lanes.ts';
+import { getSummaryPath, listReporterOptions, recordSkip } from '../runner/summary.ts';
 import { waitForExit } from '../support/programs.ts';
 import type { CaseResult } from './harness/case.ts';
 import { createProvider, type Extra, PROVIDERS, type Provider } from './harness/providers.ts';
+import { findNodeObstacle } from './local-node.ts';
 import {
   groupFilesByCluster,
   listExtras,
@@ -29,6 +32,8 @@ const { options, wanted, files: selected } = selectClusterFiles(process.argv.sli
 /** A full run produces the published write gaps, which other tests on the node would lengthen. */
 const atOnce = Number(options['at-once'] ?? (options.quick ? 3 : 1));
 
+const NO_ISTIO = "Istio's Go module is unavailable";
+
 async function main(): Promise<number> {
   const name = PROVIDERS.find((known) => known === options.provider);
   if (name === undefined) {
@@ -40,6 +45,9 @@ async function main(): Promise<number> {
     console.error(`no test file for --provider=${name} matches: ${wanted.join(' ')}`);
     return 2;
   }
+  // This check comes first, because the clean-up after a failed start would end another run's node.
+  const obstacle = name === 'node' ? findNodeObstacle() : null;
+  if (obstacle !== null) return reportNotRun(selected, obstacle);
   // No quick case runs one of the large images.
   const needed = [...new Set(selected.flatMap(listExtras))].filter(
     (extra) => !options.quick || extra !== 'large-images',
@@ -61,9 +69,18 @@ async function main(): Promise<number> {
     console.log(
       `\nISTIO WAS NOT TESTED, because its Go module is unavailable. ${STORY} uses a stand-in proxy without mutual TLS.`,
     );
+    if (options.summaries !== undefined && selected.includes(STORY))
+      recordSkip(getSummaryPath(options.summaries, STORY), 'the real Istio', NO_ISTIO);
   }
-  if (skipped.length === 0) return exitCode;
-  console.log(`could not run: ${skipped.join(', ')}`);
+  return skipped.length === 0 ? exitCode : reportNotRun(skipped, NO_ISTIO);
+}
+
+/** Returns the exit code. */
+function reportNotRun(files: readonly string[], reason: string): number {
+  console.log(`could not run: ${files.join(', ')}\n${reason}`);
+  const { summaries } = options;
+  if (summaries !== undefined)
+    for (const file of files) recordSkip(getSummaryPath(summaries, file), file, reason);
   return 1;
 }
 
@@ -112,7 +129,11 @@ async function runFile(
   file: string,
   results: string,
 ): Promise<boolean> {
-  const runner = ['--test', '--test-reporter=spec', join(SCENARIOS, file)];
+  const reporters =
+    options.summaries === undefined
+      ? ['--test-reporter=spec']
+      : listReporterOptions(getSummaryPath(options.summaries, file));
+  const runner = ['--test', ...reporters, join(SCENARIOS, file)];
   const [program = '', ...args] = [...within, process.execPath, '--import', 'tsx', ...runner];
   if (interrupted) return false;
   console.log(`\n== ${file}`);

@@ -1,6 +1,7 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { selectByWords } from '../runner/names.ts';
 import { selectShard } from '../runner/shards.ts';
 import type { Extra } from './harness/providers.ts';
 
@@ -77,13 +78,14 @@ export function selectClusterFiles(args: readonly string[]) {
       provider: { type: 'string', default: 'node' },
       quick: { type: 'boolean', default: false },
       shard: { type: 'string', default: '1/1' },
+      summaries: { type: 'string' },
     },
   });
   const others = readdirSync(SCENARIOS).filter(
     (file) => file.endsWith('.test.ts') && !QUICK.includes(file),
   );
-  const files = [...QUICK, ...(options.quick ? [] : others.sort())]
-    .filter((file) => wanted.length === 0 || wanted.some((part) => file.includes(part)))
+  const files = selectByWords([...QUICK, ...others.sort()], wanted)
+    .filter((file) => !options.quick || QUICK.includes(file))
     .filter((file) => canRunOn(options.provider, file));
   return { options, wanted, files: selectShard(files, options.shard) };
 }

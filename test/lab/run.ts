@@ -8,14 +8,16 @@
  *   --releases=all    test the newest ZooKeeper release as well as Debian's
  *   --soak-seconds=N  set the duration of the soak tests
  *   --both-sources    run a netlink agent and a /proc agent on each member, and compare them
+ *   --summaries=DIR   keep the summary of each file in this folder, which must exist
  */
 
 import { type ChildProcess, spawn } from 'node:child_process';
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { runInLanes } from '../runner/lanes.ts';
 import { type FileResult, retryMissedDeadlines } from '../runner/retries.ts';
+import { getSummaryPath, listReporterOptions, readSummary } from '../runner/summary.ts';
 import { waitForExit } from '../support/programs.ts';
 import { formatOutcomes, readResults } from './harness/results.ts';
 import { SCENARIOS, selectLabFiles } from './selection.ts';
@@ -37,7 +39,8 @@ const ALONE = /^workspace\.|\.(?:fetched|long)\./;
 /** These files take the longest. They start first, so that the lanes end at about the same time. */
 const LONGEST = /^(?:accuracy|alerts|bootstrap|mesh|plain|rabbitmq|rolling|variants)\.test/;
 
-const RESULT_REPORTER = new URL('../runner/result-reporter.ts', import.meta.url).href;
+/** A single file cannot interleave with another, so it prints at once, and a killed run keeps its output. */
+const isOnlyFile = files.length === 1;
 
 const results = mkdtempSync(join(tmpdir(), 'quorum-lab-results-'));
 const children = new Set<ChildProcess>();
@@ -64,15 +67,9 @@ function extractFailureReport(printed: string): string {
 async function runFile(name: string): Promise<FileResult> {
   if (interrupted) return 'failed';
   const outcomes = join(results, name);
-  const resultFile = `${outcomes}.result`;
-  for (const file of [outcomes, resultFile]) rmSync(file, { force: true });
-  const reporters = [
-    '--test-reporter=spec',
-    '--test-reporter-destination=stdout',
-    `--test-reporter=${RESULT_REPORTER}`,
-    `--test-reporter-destination=${resultFile}`,
-  ];
-  const argv = ['--import', 'tsx', ...reporters, join(SCENARIOS, name)];
+  const summaryPath = getSummaryPath(options.summaries ?? results, name);
+  for (const file of [outcomes, summaryPath]) rmSync(file, { force: true });
+  const argv = ['--import', 'tsx', ...listReporterOptions(summaryPath), join(SCENARIOS, name)];
   const startedMs = performance.now();
   const child = spawn(process.execPath, argv, {
     stdio: ['inherit', 'pipe', 'pipe'],
@@ -83,21 +80,21 @@ async function runFile(name: string): Promise<FileResult> {
   for (const stream of [child.stdout, child.stderr]) {
     stream.setEncoding('utf8').on('data', (text: string) => {
       printed += text;
+      if (isOnlyFile) process.stdout.write(text);
     });
   }
   const code = await waitForExit(child);
   children.delete(child);
   const seconds = Math.round((performance.now() - startedMs) / 1000);
-  console.log(`\n== ${name} (${seconds} s)\n${printed.trimEnd()}`);
-  // A process that crashed has written no result.
-  const result = existsSync(resultFile) ? readFileSync(resultFile, 'utf8') : 'failed';
-  if (result === 'skipped' && process.env['CI'] === 'true') {
+  console.log(`\n== ${name} (${seconds} s)\n${isOnlyFile ? '' : printed.trimEnd()}`);
+  const summary = readSummary(summaryPath);
+  if (summary?.result === 'passed' && summary.skipped.length > 0 && process.env['CI'] === 'true') {
     failureReports.set(name, 'The file skipped a test, which CI=true does not allow.');
     return 'failed';
   }
   if (code === 0) return 'passed';
   failureReports.set(name, extractFailureReport(printed));
-  return result === 'late' && !interrupted ? 'late' : 'failed';
+  return summary?.result === 'late' && !interrupted ? 'late' : 'failed';
 }
 
 const together = files

@@ -1,6 +1,7 @@
 import { readdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
+import { selectByWords } from '../runner/names.ts';
 import { selectShard } from '../runner/shards.ts';
 
 export const SCENARIOS = fileURLToPath(new URL('./scenarios/', import.meta.url));
@@ -16,15 +17,13 @@ export function selectLabFiles(args: readonly string[]) {
       shard: { type: 'string', default: '1/1' },
       releases: { type: 'string' },
       'soak-seconds': { type: 'string' },
+      summaries: { type: 'string' },
       'both-sources': { type: 'boolean', default: false },
     },
   });
-  const files = readdirSync(SCENARIOS)
-    .filter((name) => name.endsWith('.test.ts'))
-    .filter(
-      (name) => options.all || !/\.(?:fetched|long)\.test\.ts$/.test(name) || wanted.length > 0,
-    )
-    .filter((name) => wanted.length === 0 || wanted.some((part) => name.includes(part)))
-    .sort();
+  const all = readdirSync(SCENARIOS).filter((name) => name.endsWith('.test.ts'));
+  const files = selectByWords(all.sort(), wanted).filter(
+    (name) => options.all || !/\.(?:fetched|long)\.test\.ts$/.test(name) || wanted.length > 0,
+  );
   return { options, files: selectShard(files, options.shard) };
 }

@@ -70,6 +70,7 @@ export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
         // This file starts many shells, which is slow from a large shared process.
         'commands/completion.test.ts',
         'runner/ci.test.ts',
+        'qualify/resume.test.ts',
         'sockets/source-parity.test.ts',
         'sockets/live.test.ts',
         'sockets/serve-sources.test.ts',
@@ -155,6 +156,7 @@ export const TEST_PROGRAMS: readonly string[] = [
   'commands/exiting-program.ts',
   'demo/demo.ts',
   'demo/member-program.ts',
+  'qualify/fake-run.ts',
   'sockets/source-parity-process.ts',
   'sockets/world.ts',
 ];

@@ -1,17 +1,35 @@
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
-import { text } from 'node:stream/consumers';
+import { json } from 'node:stream/consumers';
 import { test } from 'node:test';
 import reportResult from './result-reporter.ts';
 
-const PASSED = { type: 'test:pass', data: {} };
-const SKIPPED = { type: 'test:pass', data: { skip: 'it takes long' } };
-const FAILED = { type: 'test:fail', data: { nesting: 0, details: { error: new Error('wrong') } } };
+const FILE = '/lab/a.test.ts';
+const pass = (data: object) => ({ type: 'test:pass', data: { file: FILE, details: {}, ...data } });
+const PASSED = pass({ name: 'works' });
+const SKIPPED = pass({ name: 'waits', skip: 'it takes long' });
+const FAILED = {
+  type: 'test:fail',
+  data: { name: 'breaks', nesting: 0, details: { error: new Error('wrong') } },
+};
 
-const readResult = (...events: object[]) => text(reportResult(Readable.from(events)));
+const readSummary = (...events: object[]) => json(reportResult(Readable.from(events)));
 
-test('a skipped test keeps a file from passing, but does not hide a failure', async () => {
-  assert.equal(await readResult(PASSED), 'passed');
-  assert.equal(await readResult(PASSED, SKIPPED), 'skipped');
-  assert.equal(await readResult(SKIPPED, FAILED), 'failed');
+test('the summary names the failed tests, and the skipped ones with their reasons', async () => {
+  assert.deepEqual(await readSummary(PASSED, SKIPPED, FAILED), {
+    result: 'failed',
+    passedCount: 1,
+    failed: ['breaks'],
+    skipped: [{ name: 'waits', reason: 'it takes long' }],
+  });
+});
+
+test('neither a suite nor a file without tests counts as a test that has passed', async () => {
+  const suite = pass({ name: 'a suite', details: { type: 'suite' } });
+  assert.deepEqual(await readSummary(suite, pass({ name: FILE })), {
+    result: 'passed',
+    passedCount: 0,
+    failed: [],
+    skipped: [],
+  });
 });

@@ -1,18 +1,27 @@
 import type { TestEvent } from 'node:test/reporters';
-import { classifyFailures, type TestFailure } from './retries.ts';
+import { classifyFailures, isConsequence, type TestFailure } from './retries.ts';
+import type { Summary } from './summary.ts';
 
-/**
- * A reporter for `--test-reporter` that writes the `FileResult` after the last test has ended, or
- * `skipped` if nothing failed but a test or a suite did not run.
- */
+/** A reporter for `--test-reporter` that writes the file's `Summary` as JSON after the last test has ended. */
 export default async function* reportResult(
   events: AsyncIterable<TestEvent>,
 ): AsyncGenerator<string, void> {
   const failures: TestFailure[] = [];
-  let hasSkipped = false;
+  const skipped: Summary['skipped'] = [];
+  let passedCount = 0;
   for await (const { type, data } of events) {
     if (type === 'test:fail') failures.push(data);
-    if (type === 'test:pass' && data.skip) hasSkipped = true;
+    if (type !== 'test:pass') continue;
+    const { name, skip, file, details } = data;
+    if (skip) skipped.push({ name, reason: skip === true ? 'the test gives no reason' : skip });
+    // `node --test` reports a file without any test as a test that has passed.
+    else if (details.type !== 'suite' && name !== file) passedCount += 1;
   }
-  yield hasSkipped && failures.length === 0 ? 'skipped' : classifyFailures(failures);
+  const summary: Summary = {
+    result: classifyFailures(failures),
+    passedCount,
+    failed: failures.filter((failure) => !isConsequence(failure)).map(({ name }) => name),
+    skipped,
+  };
+  yield JSON.stringify(summary);
 }

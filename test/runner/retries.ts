@@ -14,7 +14,7 @@ export function classifyFailures(failures: readonly TestFailure[]): FileResult {
 }
 
 /** A suite fails if one of its tests fails, and it cancels its tests if its `before` hook fails. */
-function isConsequence({ nesting, details: { error } }: TestFailure): boolean {
+export function isConsequence({ nesting, details: { error } }: TestFailure): boolean {
   const type = 'failureType' in error ? error.failureType : undefined;
   return type === 'subtestsFailed' || (type === 'cancelledByParent' && nesting > 0);
 }

@@ -1,0 +1,46 @@
+/**
+ * Finds the processes of one attempt by a random marker that they inherit in their environment. A recorded PID
+ * could belong to another process after a reboot, and a process group would miss the test node, which leaves it.
+ */
+import { readdirSync, readFileSync } from 'node:fs';
+import { eventually } from '../support/eventually.ts';
+
+export const MARKER_VARIABLE = 'QUORUM_QUALIFY_ATTEMPT';
+
+const EXIT_MS = 60_000;
+
+export function listMarkedProcesses(marker: string): number[] {
+  return readdirSync('/proc')
+    .filter((name) => /^\d+$/.test(name) && hasMarker(name, marker))
+    .map(Number);
+}
+
+function hasMarker(pid: string, marker: string): boolean {
+  try {
+    return readFileSync(`/proc/${pid}/environ`).includes(`${MARKER_VARIABLE}=${marker}\0`);
+  } catch {
+    // The process has exited, or belongs to another user.
+    return false;
+  }
+}
+
+/** Repeats until no process is left, because one may start another before its signal arrives. */
+export async function killMarkedProcesses(marker: string): Promise<void> {
+  await eventually({
+    what: `the processes with ${MARKER_VARIABLE}=${marker} have ended`,
+    withinMs: EXIT_MS,
+    check() {
+      const pids = listMarkedProcesses(marker);
+      for (const pid of pids) killProcess(pid);
+      return pids.length === 0 || null;
+    },
+  });
+}
+
+function killProcess(pid: number): void {
+  try {
+    process.kill(pid, 'SIGKILL');
+  } catch {
+    // The process has already exited.
+  }
+}
