@@ -583,7 +583,7 @@ tests:
             exp_annotations:
               summary: data/zk has no quorum.
               description: No scraped member of data/zk has been in a quorum for a minute. The servers are stopped, or they cannot reach each other. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe diagnose statefulset/zk -n data" first, and "quorum-probe explain all-members-out" for the remedy.
-              details: "Out of the quorum: zk-1. Recent findings: none."
+              details: "Out of the quorum: zk-1. Current findings: none."
 
   - name: Observers do not stand in for a leader whose probe cannot be scraped.
     interval: 15s
@@ -739,7 +739,7 @@ tests:
             exp_annotations:
               summary: data/zk has no quorum.
               description: No scraped member of data/zk has been in a quorum for a minute. The servers are stopped, or they cannot reach each other. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe diagnose statefulset/zk -n data" first, and "quorum-probe explain all-members-out" for the remedy.
-              details: "Out of the quorum: zk-0, zk-1, zk-2. Recent findings: none."
+              details: "Out of the quorum: zk-0, zk-1, zk-2. Current findings: none."
       - eval_time: 5m
         alertname: QuorumNoLeader
         exp_alerts:
@@ -788,7 +788,7 @@ tests:
             exp_annotations:
               summary: data/nifi/zookeeper has no quorum.
               description: The members of data/nifi/zookeeper have been unable to form a majority for a minute, or they keep losing it. Stopped pods, the network and full disks are common causes. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe diagnose statefulset/nifi -n data" first, and "quorum-probe explain no-majority" for the remedy.
-              details: "Out of the quorum: nifi-0, nifi-1. Recent findings: mesh-loopback-delivery on nifi-0, mesh-loopback-delivery on nifi-1."
+              details: "Out of the quorum: nifi-0, nifi-1. Current findings: mesh-loopback-delivery on nifi-0, mesh-loopback-delivery on nifi-1."
       - eval_time: 10m30s
         alertname: QuorumLost
 
@@ -819,7 +819,7 @@ tests:
             exp_annotations:
               summary: "Writes to data/redis are failing: memory-full."
               description: Writes to data/redis, or to a part of its data, have failed for a minute or keep failing. The reason is memory-full. Run "quorum-probe diagnose statefulset/redis -n data" first, and "quorum-probe explain memory-full" for the remedy.
-              details: "Members that report blocked writes: redis-0. Recent findings: none."
+              details: "Members that report blocked writes: redis-0. Current findings: none."
       - eval_time: 7m15s
         alertname: QuorumWritesFailing
 
@@ -896,7 +896,7 @@ tests:
             exp_annotations:
               summary: Writes to data/zk keep failing.
               description: data/zk has lost its quorum or rejected writes at least three times in five minutes. Run "quorum-probe diagnose statefulset/zk -n data" first, and "quorum-probe explain repeated-failures" for the remedy.
-              details: "Members that report blocked writes: none seen. Recent findings: none."
+              details: "Members that report blocked writes: none seen. Current findings: none."
       - eval_time: 3m
         alertname: QuorumLost
 
@@ -1534,7 +1534,7 @@ tests:
             exp_annotations:
               summary: data/zk has no quorum.
               description: No scraped member of data/zk has been in a quorum for a minute. The servers are stopped, or they cannot reach each other. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe diagnose statefulset/zk -n data" first, and "quorum-probe explain all-members-out" for the remedy.
-              details: "Out of the quorum: none seen. Recent findings: none."
+              details: "Out of the quorum: none seen. Current findings: none."
       - eval_time: 79m
         alertname: QuorumLost
         exp_alerts:
@@ -1828,7 +1828,7 @@ tests:
             exp_annotations:
               summary: a/data/zk has no quorum.
               description: No scraped member of a/data/zk has been in a quorum for a minute. The servers are stopped, or they cannot reach each other. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe diagnose statefulset/zk -n data" first, and "quorum-probe explain all-members-out" for the remedy.
-              details: "Out of the quorum: zk-0, zk-1, zk-2. Recent findings: none."
+              details: "Out of the quorum: zk-0, zk-1, zk-2. Current findings: none."
       - eval_time: 4m
         alertname: QuorumNoLeader
         exp_alerts:
@@ -2091,7 +2091,7 @@ tests:
             exp_annotations:
               summary: data/one-controllers has no quorum.
               description: No scraped member of data/one-controllers has been in a quorum for a minute. The servers are stopped, or they cannot reach each other. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe diagnose statefulset/one-controllers -n data" first, and "quorum-probe explain all-members-out" for the remedy.
-              details: "Out of the quorum: one-controllers-0, one-controllers-1, one-controllers-2. Recent findings: none."
+              details: "Out of the quorum: one-controllers-0, one-controllers-1, one-controllers-2. Current findings: none."
       - eval_time: 10m
         alertname: QuorumTwoLeaders
       - eval_time: 10m
@@ -2448,7 +2448,7 @@ tests:
             exp_annotations:
               summary: zookeeper has no quorum.
               description: No scraped member of zookeeper has been in a quorum for a minute. The servers are stopped, or they cannot reach each other. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe scan --ensemble" first, and "quorum-probe explain all-members-out" for the remedy.
-              details: "Out of the quorum: zookeeper-1. Recent findings: none."
+              details: "Out of the quorum: zookeeper-1. Current findings: none."
 
   - name: The alerts name the job or the instance if the scrape job sets no labels.
     interval: 15s
@@ -2469,7 +2469,7 @@ tests:
             exp_annotations:
               summary: quorum-probe has no quorum.
               description: No scraped member of quorum-probe has been in a quorum for a minute. The servers are stopped, or they cannot reach each other. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe scan --ensemble" first, and "quorum-probe explain all-members-out" for the remedy.
-              details: "Out of the quorum: 10.0.0.1:4888. Recent findings: none."
+              details: "Out of the quorum: 10.0.0.1:4888. Current findings: none."
       - eval_time: 12m
         alertname: QuorumProbeUnlabelled
         exp_alerts:
@@ -2512,7 +2512,7 @@ tests:
             exp_annotations:
               summary: Writes to data/etcd are failing.
               description: A server of data/etcd has rejected writes for a minute, or its commits have stalled. Run "quorum-probe diagnose statefulset/etcd -n data" first, and "quorum-probe explain writes-blocked" for the remedy.
-              details: "Members that report blocked writes: etcd-0. Recent findings: server-rejects-work on etcd-0."
+              details: "Members that report blocked writes: etcd-0. Current findings: server-rejects-work on etcd-0."
       - eval_time: 6m
         alertname: QuorumWritesFailing
         exp_alerts:
@@ -2524,7 +2524,7 @@ tests:
             exp_annotations:
               summary: Writes to data/etcd are failing.
               description: A server of data/etcd has rejected writes for a minute, or its commits have stalled. Run "quorum-probe diagnose statefulset/etcd -n data" first, and "quorum-probe explain writes-blocked" for the remedy.
-              details: "Members that report blocked writes: etcd-0. Recent findings: server-rejects-work on etcd-0."
+              details: "Members that report blocked writes: etcd-0. Current findings: server-rejects-work on etcd-0."
       - eval_time: 8m30s
         alertname: QuorumWritesFailing
 
@@ -2727,3 +2727,72 @@ tests:
         exp_samples:
           - labels: 'cluster_namespace_ensemble:writable:max{namespace="data",ensemble="single"}'
             value: 0
+
+  - name: Two primaries are a split brain if they are scraped only every two minutes, a minute apart.
+    interval: 1m
+    input_series:
+      - series: 'quorum_probe_primary{namespace="data",ensemble="zk",pod="zk-0"}'
+        values: '1 _ 1 _ 1 _ 1'
+      - series: 'quorum_probe_primary{namespace="data",ensemble="zk",pod="zk-1"}'
+        values: '_ 1 _ 1 _ 1 _'
+    alert_rule_test:
+      - eval_time: 4m30s
+        alertname: QuorumTwoLeaders
+        exp_alerts:
+          - exp_labels:
+              namespace: data
+              ensemble: zk
+              reason: two-primaries
+              severity: critical
+            exp_annotations:
+              summary: data/zk has a split brain.
+              description: 2 members of data/zk accept writes independently. Do not restart or reconnect any member before you have backed up each side, because the writes of one side would be discarded. Run "quorum-probe diagnose statefulset/zk -n data" first, and "quorum-probe explain QuorumTwoLeaders" for the remedy.
+              details: "Primaries: zk-0, zk-1. Leaders: none seen."
+
+  - name: The last sample of a replaced primary is no split brain, although it never goes stale.
+    interval: 1m
+    input_series:
+      - series: 'quorum_probe_primary{namespace="data",ensemble="zk",pod="zk-0"}'
+        values: '1 1'
+      - series: 'quorum_probe_primary_group{namespace="data",ensemble="zk",pod="zk-0"}'
+        values: '7 7'
+      - series: 'quorum_probe_primary{namespace="data",ensemble="zk",pod="zk-1"}'
+        values: '0 1x6'
+      - series: 'quorum_probe_primary_group{namespace="data",ensemble="zk",pod="zk-1"}'
+        values: '0 7x6'
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: QuorumTwoLeaders
+      - eval_time: 6m
+        alertname: QuorumTwoLeaders
+    promql_expr_test:
+      - expr: cluster_namespace_ensemble:group_primaries:max
+        eval_time: 3m
+        exp_samples:
+          - labels: 'cluster_namespace_ensemble:group_primaries:max{namespace="data",ensemble="zk"}'
+            value: 2
+
+  - name: The details of a lost quorum list its findings, and none that ended before it.
+    interval: 15s
+    input_series:
+      - series: 'quorum_probe_in_quorum{namespace="data",ensemble="zk",pod="zk-0"}'
+        values: '1x3 0x6'
+      - series: 'quorum_probe_quorum_lost{namespace="data",ensemble="zk",pod="zk-0"}'
+        values: '0x7 1x2'
+      - series: 'quorum_probe_finding{namespace="data",ensemble="zk",pod="zk-0",code="duplicate-leader",severity="critical"}'
+        values: '1x1 0x8'
+      - series: 'quorum_probe_finding{namespace="data",ensemble="zk",pod="zk-0",code="members-unresolved",severity="warning"}'
+        values: '0x3 1x6'
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: QuorumLost
+        exp_alerts:
+          - exp_labels:
+              namespace: data
+              ensemble: zk
+              reason: no-majority
+              severity: critical
+            exp_annotations:
+              summary: data/zk has no quorum.
+              description: The members of data/zk have been unable to form a majority for a minute, or they keep losing it. Stopped pods, the network and full disks are common causes. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe diagnose statefulset/zk -n data" first, and "quorum-probe explain no-majority" for the remedy.
+              details: "Out of the quorum: zk-0. Current findings: members-unresolved on zk-0."

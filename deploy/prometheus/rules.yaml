@@ -71,7 +71,10 @@ groups:
       - record: cluster_namespace_ensemble:quorum_probe_quorum_lost:max
         expr: |-
           0 * max by (cluster, namespace, ensemble, statefulset) (
-            (max_over_time(quorum_probe_in_quorum[75s]) or quorum_probe_in_quorum) == 1 unless quorum_probe_quorum_lost == 1
+            (max_over_time(quorum_probe_in_quorum[125s]) and quorum_probe_in_quorum and count_over_time(quorum_probe_in_quorum[75s]) < 3
+                and on (cluster, namespace, ensemble, statefulset) (max_over_time(quorum_probe_in_quorum[3m]) == 0 or quorum_probe_primary == 1)
+              or max_over_time(quorum_probe_in_quorum[75s]) or quorum_probe_in_quorum) == 1
+            unless quorum_probe_quorum_lost == 1
             unless on (cluster, namespace, ensemble, statefulset, pod, instance) cluster_namespace_ensemble_instance:departed:count
             or cluster_namespace_ensemble:in_maintenance:count
             or quorum_probe_finding{code="accepts-writes-alone"} == 1
@@ -80,8 +83,8 @@ groups:
       # 1 for each reason for which a member reports failing writes.
       - record: cluster_namespace_ensemble_reason:quorum_probe_writes_failing:max
         expr: max by (cluster, namespace, ensemble, statefulset, reason) (quorum_probe_writes_failing)
-      # The number of leaders. A hung former leader keeps its role, so leaders that are known to be out of the quorum
-      # do not count.
+      # The number of leaders, by the members' last samples. A hung former leader keeps its role, so leaders that are
+      # known to be out of the quorum do not count.
       - record: cluster_namespace_ensemble:active_leaders:count
         expr: |-
           count by (cluster, namespace, ensemble, statefulset) (group by (cluster, namespace, ensemble, statefulset, pod, instance) (
@@ -123,20 +126,37 @@ groups:
           0 * max by (cluster, namespace, ensemble, statefulset) (quorum_probe_writes_blocked == 1 or cluster_namespace_ensemble:older_sidecars_writes_blocked:max)
           or on (cluster, namespace, ensemble, statefulset) cluster_namespace_ensemble:has_quorum:max
             unless (cluster_namespace_ensemble:has_quorum:max == 0 and cluster_namespace_ensemble:in_maintenance:count unless on (cluster, namespace, ensemble, statefulset) quorum_probe_voters == 1)
-      # For a minute, several members have acted as the only writer: leaders, standalone servers or primaries. A
-      # partitioned leader steps down in less time. The range bridges a failed scrape, but is too short to let a
-      # former primary overlap with its successor for a minute. The last two lines serve sidecars before 0.7.0, which
-      # report only leaders.
+      # Several members have acted as the only writer at the same time: leaders, standalone servers or primaries.
+      # Their last samples alone do not prove that, because a former writer keeps its sample until its next scrape,
+      # and even longer if its pod is replaced.
+      # A member counts if it was a writer in a sample at least a minute ago, in all samples since, and in one of the
+      # last 35 seconds. Two such members overlapped for at least 25 seconds, which is longer than a planned failover
+      # of Redis takes.
+      # - The first count is for systems with one writer. Sidecars before 0.7.0 report only leaders, and a hung
+      #   former leader is out of the quorum.
+      # - The second count is for Sentinels that monitor several groups. The value of the gauge identifies the
+      #   group.
+      # - With scrapes every minute, both members have a recent sample only for a few seconds, which the subquery
+      #   finds.
       - alert: QuorumTwoLeaders
         expr: |-
-          count by (cluster, namespace, ensemble, statefulset) (group by (cluster, namespace, ensemble, statefulset, pod, instance) (
-            (quorum_probe_primary or last_over_time(quorum_probe_primary[40s])) == 1
-            unless on (cluster, namespace, ensemble, statefulset, pod, instance) cluster_namespace_ensemble_instance:departed:count
-          )) > 1
-          or on (cluster, namespace, ensemble, statefulset) cluster_namespace_ensemble:group_primaries:max > 1
-          or on (cluster, namespace, ensemble, statefulset) cluster_namespace_ensemble:active_leaders:count > 1
-            and on (cluster, namespace, ensemble, statefulset) (quorum_probe_in_quorum unless quorum_probe_primary)
-        for: 1m
+          max_over_time((
+            count by (cluster, namespace, ensemble, statefulset) (group by (cluster, namespace, ensemble, statefulset, pod, instance) (
+              last_over_time(quorum_probe_primary[1m] offset 1m)
+                == min_over_time(quorum_probe_primary[1m])
+                == last_over_time(quorum_probe_primary[35s]) > 0
+              or last_over_time(quorum_probe_member_role{role="leader"}[1m] offset 1m)
+                == min_over_time(quorum_probe_member_role{role="leader"}[1m])
+                == last_over_time(quorum_probe_member_role{role="leader"}[35s]) > 0
+                unless ignoring (role) (last_over_time(quorum_probe_primary[1m]) or min_over_time(quorum_probe_in_quorum[1m]) == 0)
+            )) > 1
+            or max by (cluster, namespace, ensemble, statefulset) (count_values by (cluster, namespace, ensemble, statefulset) ("primary_group", max by (cluster, namespace, ensemble, statefulset, pod, instance) (
+              last_over_time(quorum_probe_primary_group[1m] offset 1m)
+                == min_over_time(quorum_probe_primary_group[1m])
+                == last_over_time(quorum_probe_primary_group[35s]) > 0
+            ))) > 1
+          )[1m:5s])
+          or on (cluster, namespace, ensemble, statefulset) cluster_namespace_ensemble:concurrent_writers:count
         keep_firing_for: 3m
         labels:
           severity: critical
@@ -146,14 +166,18 @@ groups:
           description: '{{ $value }} members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} accept writes independently. Do not restart or reconnect any member before you have backed up each side, because the writes of one side would be discarded. Run "quorum-probe {{ if $labels.namespace }}diagnose statefulset/{{ or $labels.ensemble $labels.statefulset "quorum-probe" | reReplaceAll "/.*" "" }} -n {{ $labels.namespace }}{{ else }}scan --ensemble{{ end }}" first, and "quorum-probe explain QuorumTwoLeaders" for the remedy.'
           details: Primaries:{{ range $index, $_ := printf "quorum_probe_primary{cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}. Leaders:{{ range $index, $_ := printf "quorum_probe_member_role{role=\"leader\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}.
       # A sidecar has seen no quorum for a minute, or repeatedly, and no member contradicts it. A member does so if
-      # it was in a quorum within 75 seconds and does not keep losing it. A member that accepts writes alone has its
-      # own rule. The last line continues the alert for ten minutes if the sidecars then give no evidence. That line
-      # alone would be one evaluation late on vmalert.
+      # it was in a quorum within 75 seconds and does not keep losing it. One election can explain two samples, so
+      # that range is longer if it has no more, and if another member has long been out or is a writer. A member that
+      # accepts writes alone has its own rule. The last line continues the alert for ten minutes if the sidecars then
+      # give no evidence. That line alone would be one evaluation late on vmalert.
       - alert: QuorumLost
         expr: |-
           max by (cluster, namespace, ensemble, statefulset) (quorum_probe_quorum_lost) == 1
           unless on (cluster, namespace, ensemble, statefulset) (
-            (max_over_time(quorum_probe_in_quorum[75s]) or quorum_probe_in_quorum) == 1 unless quorum_probe_quorum_lost == 1
+            (max_over_time(quorum_probe_in_quorum[125s]) and quorum_probe_in_quorum and count_over_time(quorum_probe_in_quorum[75s]) < 3
+                and on (cluster, namespace, ensemble, statefulset) (max_over_time(quorum_probe_in_quorum[3m]) == 0 or quorum_probe_primary == 1)
+              or max_over_time(quorum_probe_in_quorum[75s]) or quorum_probe_in_quorum) == 1
+            unless quorum_probe_quorum_lost == 1
             unless on (cluster, namespace, ensemble, statefulset, pod, instance) cluster_namespace_ensemble_instance:departed:count
             or cluster_namespace_ensemble:in_maintenance:count
             or quorum_probe_finding{code="accepts-writes-alone"} == 1
@@ -166,7 +190,7 @@ groups:
         annotations:
           summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} has no quorum.'
           description: The members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} have been unable to form a majority for a minute, or they keep losing it. Stopped pods, the network and full disks are common causes. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe {{ if $labels.namespace }}diagnose statefulset/{{ or $labels.ensemble $labels.statefulset "quorum-probe" | reReplaceAll "/.*" "" }} -n {{ $labels.namespace }}{{ else }}scan --ensemble{{ end }}" first, and "quorum-probe explain no-majority" for the remedy.
-          details: Out of the quorum:{{ range $index, $_ := printf "quorum_probe_in_quorum{cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 0" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}. Recent findings:{{ range $index, $_ := printf "max_over_time(quorum_probe_finding{severity!=\"info\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q}[5m]) == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ .Labels.code }} on {{ or .Labels.pod .Labels.instance }}{{ else }} none{{ end }}.
+          details: Out of the quorum:{{ range $index, $_ := printf "quorum_probe_in_quorum{cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 0" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}. Current findings:{{ range $index, $_ := printf "quorum_probe_finding{severity!=\"info\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ .Labels.code }} on {{ or .Labels.pod .Labels.instance }}{{ else }} none{{ end }}.
       # No member has confirmed a quorum for a minute, but no sidecar reports the loss: the servers are stopped, or
       # the sidecars have restarted or are older than 0.7.0. The other lines leave the outage to the rules above and
       # below, and excuse an installation or a removal.
@@ -185,7 +209,7 @@ groups:
         annotations:
           summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} has no quorum.'
           description: No scraped member of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} has been in a quorum for a minute. The servers are stopped, or they cannot reach each other. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe {{ if $labels.namespace }}diagnose statefulset/{{ or $labels.ensemble $labels.statefulset "quorum-probe" | reReplaceAll "/.*" "" }} -n {{ $labels.namespace }}{{ else }}scan --ensemble{{ end }}" first, and "quorum-probe explain all-members-out" for the remedy.
-          details: Out of the quorum:{{ range $index, $_ := printf "quorum_probe_in_quorum{cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 0" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}. Recent findings:{{ range $index, $_ := printf "max_over_time(quorum_probe_finding{severity!=\"info\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q}[5m]) == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ .Labels.code }} on {{ or .Labels.pod .Labels.instance }}{{ else }} none{{ end }}.
+          details: Out of the quorum:{{ range $index, $_ := printf "quorum_probe_in_quorum{cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 0" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}. Current findings:{{ range $index, $_ := printf "quorum_probe_finding{severity!=\"info\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ .Labels.code }} on {{ or .Labels.pod .Labels.instance }}{{ else }} none{{ end }}.
       # For a minute, the StatefulSets have wanted replicas but had no ready pod, and no sidecar has answered. This
       # rule needs kube-state-metrics, and a sidecar that was scraped in the hour before the outage.
       - alert: QuorumLost
@@ -210,7 +234,7 @@ groups:
         annotations:
           summary: 'Writes to {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} are failing: {{ $labels.reason }}.'
           description: Writes to {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }}, or to a part of its data, have failed for a minute or keep failing. The reason is {{ $labels.reason }}. Run "quorum-probe {{ if $labels.namespace }}diagnose statefulset/{{ or $labels.ensemble $labels.statefulset "quorum-probe" | reReplaceAll "/.*" "" }} -n {{ $labels.namespace }}{{ else }}scan --ensemble{{ end }}" first, and "quorum-probe explain {{ $labels.reason }}" for the remedy.
-          details: Members that report blocked writes:{{ range $index, $_ := printf "quorum_probe_writes_blocked{cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}. Recent findings:{{ range $index, $_ := printf "max_over_time(quorum_probe_finding{severity!=\"info\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q}[5m]) == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ .Labels.code }} on {{ or .Labels.pod .Labels.instance }}{{ else }} none{{ end }}.
+          details: Members that report blocked writes:{{ range $index, $_ := printf "quorum_probe_writes_blocked{cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}. Current findings:{{ range $index, $_ := printf "quorum_probe_finding{severity!=\"info\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ .Labels.code }} on {{ or .Labels.pod .Labels.instance }}{{ else }} none{{ end }}.
       # A sidecar before 0.7.0, which names no reason, has shown blocked writes for a minute, and no newer one
       # reports them.
       - alert: QuorumWritesFailing
@@ -225,7 +249,7 @@ groups:
         annotations:
           summary: Writes to {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} are failing.
           description: A server of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} has rejected writes for a minute, or its commits have stalled. Run "quorum-probe {{ if $labels.namespace }}diagnose statefulset/{{ or $labels.ensemble $labels.statefulset "quorum-probe" | reReplaceAll "/.*" "" }} -n {{ $labels.namespace }}{{ else }}scan --ensemble{{ end }}" first, and "quorum-probe explain writes-blocked" for the remedy.
-          details: Members that report blocked writes:{{ range $index, $_ := printf "quorum_probe_writes_blocked{cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}. Recent findings:{{ range $index, $_ := printf "max_over_time(quorum_probe_finding{severity!=\"info\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q}[5m]) == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ .Labels.code }} on {{ or .Labels.pod .Labels.instance }}{{ else }} none{{ end }}.
+          details: Members that report blocked writes:{{ range $index, $_ := printf "quorum_probe_writes_blocked{cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}. Current findings:{{ range $index, $_ := printf "quorum_probe_finding{severity!=\"info\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ .Labels.code }} on {{ or .Labels.pod .Labels.instance }}{{ else }} none{{ end }}.
       # Sidecars before 0.7.0 keep no time. If the ensemble has one, this rule fires when writes fail for the third
       # time in five minutes, and have failed for over a third of that time. The elections of a rollout take less.
       - alert: QuorumWritesFailing
@@ -241,7 +265,7 @@ groups:
         annotations:
           summary: Writes to {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} keep failing.
           description: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} has lost its quorum or rejected writes at least three times in five minutes. Run "quorum-probe {{ if $labels.namespace }}diagnose statefulset/{{ or $labels.ensemble $labels.statefulset "quorum-probe" | reReplaceAll "/.*" "" }} -n {{ $labels.namespace }}{{ else }}scan --ensemble{{ end }}" first, and "quorum-probe explain repeated-failures" for the remedy.'
-          details: Members that report blocked writes:{{ range $index, $_ := printf "quorum_probe_writes_blocked{cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}. Recent findings:{{ range $index, $_ := printf "max_over_time(quorum_probe_finding{severity!=\"info\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q}[5m]) == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ .Labels.code }} on {{ or .Labels.pod .Labels.instance }}{{ else }} none{{ end }}.
+          details: Members that report blocked writes:{{ range $index, $_ := printf "quorum_probe_writes_blocked{cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}. Current findings:{{ range $index, $_ := printf "quorum_probe_finding{severity!=\"info\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ .Labels.code }} on {{ or .Labels.pod .Labels.instance }}{{ else }} none{{ end }}.
       # A sidecar reports a lost quorum that no member contradicts, and a member accepts writes without the others.
       # The ranges continue the alert for ten minutes if the scrapes fail.
       - alert: QuorumLost
@@ -249,7 +273,10 @@ groups:
           max by (cluster, namespace, ensemble, statefulset) (last_over_time(quorum_probe_finding{code="accepts-writes-alone"}[10m])) == 1
           and on (cluster, namespace, ensemble, statefulset) last_over_time(quorum_probe_quorum_lost[10m]) == 1
           unless on (cluster, namespace, ensemble, statefulset) (
-            (max_over_time(quorum_probe_in_quorum[75s]) or quorum_probe_in_quorum) == 1 unless quorum_probe_quorum_lost == 1
+            (max_over_time(quorum_probe_in_quorum[125s]) and quorum_probe_in_quorum and count_over_time(quorum_probe_in_quorum[75s]) < 3
+                and on (cluster, namespace, ensemble, statefulset) (max_over_time(quorum_probe_in_quorum[3m]) == 0 or quorum_probe_primary == 1)
+              or max_over_time(quorum_probe_in_quorum[75s]) or quorum_probe_in_quorum) == 1
+            unless quorum_probe_quorum_lost == 1
             unless on (cluster, namespace, ensemble, statefulset, pod, instance) cluster_namespace_ensemble_instance:departed:count
             or cluster_namespace_ensemble:in_maintenance:count
           )
@@ -261,14 +288,33 @@ groups:
           summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} has no quorum, but a member accepts writes alone.'
           description: A member of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} accepts writes without the others. Restoring the other members can discard those writes, so back up its data first. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe {{ if $labels.namespace }}diagnose statefulset/{{ or $labels.ensemble $labels.statefulset "quorum-probe" | reReplaceAll "/.*" "" }} -n {{ $labels.namespace }}{{ else }}scan --ensemble{{ end }}" first, and "quorum-probe explain accepts-writes-alone" for the remedy.
           details: Accepting writes:{{ range $index, $_ := printf "quorum_probe_finding{code=\"accepts-writes-alone\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}.
-      # The largest number of members that accept the writes of one monitored group. The value of the gauge
-      # identifies the group, and the range bridges a failed scrape.
+      # The largest number of members that accept the writes of one monitored group, by their last samples. The value
+      # of the gauge identifies the group, and the range bridges a failed scrape. No alert reads this record, because
+      # it is 2 after a failover too.
       - record: cluster_namespace_ensemble:group_primaries:max
         expr: |-
           max by (cluster, namespace, ensemble, statefulset) (count_values by (cluster, namespace, ensemble, statefulset) ("primary_group", max by (cluster, namespace, ensemble, statefulset, pod, instance) (
             (quorum_probe_primary_group or last_over_time(quorum_probe_primary_group[40s])) > 0
             unless on (cluster, namespace, ensemble, statefulset, pod, instance) cluster_namespace_ensemble_instance:departed:count
           )))
+      # The number of concurrent writers, if there are several. QuorumTwoLeaders explains the expression. These
+      # longer ranges let that alert fire if most scrapes fail, or if they are up to two minutes apart.
+      - record: cluster_namespace_ensemble:concurrent_writers:count
+        expr: |-
+          count by (cluster, namespace, ensemble, statefulset) (group by (cluster, namespace, ensemble, statefulset, pod, instance) (
+            last_over_time(quorum_probe_primary[3m] offset 3m)
+              == min_over_time(quorum_probe_primary[3m])
+              == last_over_time(quorum_probe_primary[125s]) > 0
+            or last_over_time(quorum_probe_member_role{role="leader"}[3m] offset 3m)
+              == min_over_time(quorum_probe_member_role{role="leader"}[3m])
+              == last_over_time(quorum_probe_member_role{role="leader"}[125s]) > 0
+              unless ignoring (role) (last_over_time(quorum_probe_primary[3m]) or min_over_time(quorum_probe_in_quorum[3m]) == 0)
+          )) > 1
+          or max by (cluster, namespace, ensemble, statefulset) (count_values by (cluster, namespace, ensemble, statefulset) ("primary_group", max by (cluster, namespace, ensemble, statefulset, pod, instance) (
+            last_over_time(quorum_probe_primary_group[3m] offset 3m)
+              == min_over_time(quorum_probe_primary_group[3m])
+              == last_over_time(quorum_probe_primary_group[125s]) > 0
+          ))) > 1
   - name: quorum-probe.ensemble
     rules:
       - record: cluster_namespace_ensemble:quorum_probe_in_quorum:sum
@@ -286,11 +332,15 @@ groups:
       - record: cluster_namespace_ensemble:quorum_probe_ready:count
         expr: count by (cluster, namespace, ensemble, statefulset) (quorum_probe_ready)
       # For two minutes, every voter has been scraped and none has been the leader. A sidecar that is not scraped
-      # could be the leader's. The delay lets QuorumLost fire first, which inhibits this alert.
+      # could be the leader's. The range keeps the last sample of a replaced pod from counting beside its successor
+      # for that long. The delay lets QuorumLost fire first, which inhibits this alert.
       - alert: QuorumNoLeader
         expr: |-
           sum by (cluster, namespace, ensemble, statefulset) (cluster_namespace_ensemble_role:quorum_probe_member_role:sum{role="leader"}) == 0
-          and sum by (cluster, namespace, ensemble, statefulset) (cluster_namespace_ensemble_role:quorum_probe_member_role:sum{role=~"learner|looking|absent"}) >= max by (cluster, namespace, ensemble, statefulset) (cluster_namespace_ensemble:quorum_probe_voters:max)
+          and count by (cluster, namespace, ensemble, statefulset) (group by (cluster, namespace, ensemble, statefulset, pod, instance) (
+            quorum_probe_member_role{role=~"learner|looking|absent"} == 1
+            and last_over_time(quorum_probe_member_role{role=~"learner|looking|absent"}[2m])
+          )) >= max by (cluster, namespace, ensemble, statefulset) (cluster_namespace_ensemble:quorum_probe_voters:max)
           unless max by (cluster, namespace, ensemble, statefulset) (up{job="quorum-probe"} == 0)
         for: 2m
         labels:

@@ -1,4 +1,4 @@
-# The groups and rules of 0.7.0 in their order. A page is followed by its reason.
+# The groups and rules of 0.8.0 in their order. A page is followed by its reason.
 quorum-probe.replicas:
   - cluster_namespace_ensemble_owner:quorum_probe_in_quorum:count
   - cluster_namespace_ensemble:desired_replicas:sum
@@ -22,6 +22,8 @@ quorum-probe.outage:
   - QuorumWritesFailing
   - QuorumWritesFailing writes-blocked
   - QuorumWritesFailing repeated-failures
+  - QuorumLost accepts-writes-alone
+  - cluster_namespace_ensemble:group_primaries:max
 quorum-probe.ensemble:
   - cluster_namespace_ensemble:quorum_probe_in_quorum:sum
   - cluster_namespace_ensemble_role:quorum_probe_member_role:sum
@@ -55,6 +57,7 @@ quorum-probe.member:
   - QuorumBootstrapReady
   - QuorumMembersMisnamed
   - QuorumCertificateExpiring
+  - QuorumMemberFlapping
 quorum-probe.probe:
   - QuorumProbeDown
   - QuorumProbeAbsent

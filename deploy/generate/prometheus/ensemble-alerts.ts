@@ -7,7 +7,9 @@ import {
 } from './member-lists.ts';
 import { buildOutdatedPodsAlert } from './outdated-alert.ts';
 import { buildPartitionAlert } from './partition-alert.ts';
-import { formatLabels, matchFindings, maxBy } from './promql.ts';
+import { countMembers, formatLabels, matchFindings, maxBy } from './promql.ts';
+
+const NO_LEADER_DELAY = '2m';
 
 /** Alerts about an ensemble as a whole, other than its outages. */
 export function buildEnsembleAlerts(context: AlertContext): readonly Alert[] {
@@ -56,16 +58,22 @@ function buildNoLeaderAlert(context: AlertContext): Alert {
   const { settings, templates, records } = context;
   const { roles, votersMax } = records;
   const ensemble = formatLabels(settings);
+  const otherRoles = 'quorum_probe_member_role{role=~"learner|looking|absent"}';
+  const otherMembers = countMembers(
+    settings,
+    `${otherRoles} == 1`,
+    `and last_over_time(${otherRoles}[${NO_LEADER_DELAY}])`,
+  );
   return {
     name: 'QuorumNoLeader',
     comment:
-      "For two minutes, every voter has been scraped and none has been the leader. A sidecar that is not scraped could be the leader's. The delay lets QuorumLost fire first, which inhibits this alert.",
+      "For two minutes, every voter has been scraped and none has been the leader. A sidecar that is not scraped could be the leader's. The range keeps the last sample of a replaced pod from counting beside its successor for that long. The delay lets QuorumLost fire first, which inhibits this alert.",
     expr: [
       `sum by ${ensemble} (${roles.record}{role="leader"}) == 0`,
-      `and sum by ${ensemble} (${roles.record}{role=~"learner|looking|absent"}) >= ${maxBy(settings, [], votersMax.record)}`,
+      `and ${otherMembers} >= ${maxBy(settings, [], votersMax.record)}`,
       `unless ${maxBy(settings, [], `up{job="${settings.job}"} == 0`)}`,
     ].join('\n'),
-    for: '2m',
+    for: NO_LEADER_DELAY,
     severity: 'critical',
     reason: 'no-leader',
     summary: `${templates.ensemble} has no leader.`,

@@ -34,12 +34,11 @@ export function listUnlinkedPeers({ templates }: AlertContext): string {
   });
 }
 
-/** The notification may be sent during a short recovery, when no finding is active. */
-export function listRecentFindings({ templates }: AlertContext): string {
+/** A finding that has ended, such as one from the ensemble's start, would point to a wrong cause. */
+export function listCurrentFindings({ templates }: AlertContext): string {
   return templates.listInEnsemble({
     metric: 'quorum_probe_finding',
     matchers: 'severity!="info"',
-    window: '5m',
     where: ' == 1',
     sortBy: 'pod',
     shown: `{{ .Labels.code }} on ${LISTED_POD}`,

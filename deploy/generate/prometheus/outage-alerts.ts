@@ -3,8 +3,9 @@
  * hide the other.
  */
 import { type AlertContext, type Page, SPLIT_BRAIN_CAUTION } from './alert.ts';
-import { listPodsOutOfQuorum, listPodsWith, listRecentFindings } from './member-lists.ts';
-import { countMembers, QUORUM_LOST, selectContradiction, WRITES_ALONE } from './outage-records.ts';
+import { countConcurrentWriters, FREQUENT_SAMPLES } from './concurrent-writers.ts';
+import { listCurrentFindings, listPodsOutOfQuorum, listPodsWith } from './member-lists.ts';
+import { QUORUM_LOST, selectContradiction, WRITES_ALONE } from './outage-records.ts';
 import { formatLabels, matchFindings, maxBy } from './promql.ts';
 
 /** An election or a failover takes less than this time. The sidecars' own timers use the same limit. */
@@ -30,22 +31,24 @@ export function buildOutageAlerts(context: AlertContext): readonly Page[] {
 
 function buildTwoLeadersAlert(context: AlertContext): OutagePage {
   const { settings, templates, records } = context;
-  const on = `on ${formatLabels(settings)}`;
-  // This alert reads the gauge directly, because vmalert sees the result of a recording rule one evaluation
-  // late. QuorumLost would then be sent first, and its remedy can discard the writes of one side.
-  const primaries = '(quorum_probe_primary or last_over_time(quorum_probe_primary[40s])) == 1';
   return {
     name: 'QuorumTwoLeaders',
     reason: 'two-primaries',
-    comment:
-      'For a minute, several members have acted as the only writer: leaders, standalone servers or primaries. A partitioned leader steps down in less time. The range bridges a failed scrape, but is too short to let a former primary overlap with its successor for a minute. The last two lines serve sidecars before 0.7.0, which report only leaders.',
-    expr: [
-      `${countMembers(settings, records, primaries)} > 1`,
-      `or ${on} ${records.groupPrimaries.record} > 1`,
-      `or ${on} ${records.activeLeaders.record} > 1`,
-      `  and ${on} (quorum_probe_in_quorum unless quorum_probe_primary)`,
+    comment: [
+      'Several members have acted as the only writer at the same time: leaders, standalone servers or primaries. Their last samples alone do not prove that, because a former writer keeps its sample until its next scrape, and even longer if its pod is replaced.',
+      'A member counts if it was a writer in a sample at least a minute ago, in all samples since, and in one of the last 35 seconds. Two such members overlapped for at least 25 seconds, which is longer than a planned failover of Redis takes.',
+      '- The first count is for systems with one writer. Sidecars before 0.7.0 report only leaders, and a hung former leader is out of the quorum.',
+      '- The second count is for Sentinels that monitor several groups. The value of the gauge identifies the group.',
+      '- With scrapes every minute, both members have a recent sample only for a few seconds, which the subquery finds.',
     ].join('\n'),
-    for: UNBROKEN,
+    // This alert reads the gauges directly, because vmalert sees the result of a recording rule one evaluation
+    // late. QuorumLost would then be sent first, and its remedy can discard the writes of one side.
+    expr: [
+      'max_over_time((',
+      countConcurrentWriters(settings, FREQUENT_SAMPLES).replace(/^/gm, '  '),
+      ')[1m:5s])',
+      `or on ${formatLabels(settings)} ${records.concurrentWriters.record}`,
+    ].join('\n'),
     summary: `${templates.ensemble} has a split brain.`,
     description: `{{ $value }} members of ${templates.ensemble} accept writes independently. Do not restart or reconnect any member before you have backed up each side, because the writes of one side would be discarded.`,
     details: `Primaries:${listPodsWith(context, 'quorum_probe_primary')}. Leaders:${listPodsWith(context, 'quorum_probe_member_role', 'role="leader"')}.`,
@@ -59,14 +62,14 @@ function buildLostAlerts(context: AlertContext): readonly OutagePage[] {
   const on = `on ${formatLabels(settings)}`;
   const isReported = `last_over_time(${quorumLost.record}[${EVIDENCE_WINDOW}]) == 1`;
   const summary = `${ensemble} has no quorum.`;
-  const details = `Out of the quorum:${listPodsOutOfQuorum(context)}. Recent findings:${listRecentFindings(context)}.`;
+  const details = `Out of the quorum:${listPodsOutOfQuorum(context)}. Current findings:${listCurrentFindings(context)}.`;
   return [
     {
       name: 'QuorumLost',
       reason: 'no-majority',
       explainedBy: 'no-majority',
       comment:
-        'A sidecar has seen no quorum for a minute, or repeatedly, and no member contradicts it. A member does so if it was in a quorum within 75 seconds and does not keep losing it. A member that accepts writes alone has its own rule. The last line continues the alert for ten minutes if the sidecars then give no evidence. That line alone would be one evaluation late on vmalert.',
+        'A sidecar has seen no quorum for a minute, or repeatedly, and no member contradicts it. A member does so if it was in a quorum within 75 seconds and does not keep losing it. One election can explain two samples, so that range is longer if it has no more, and if another member has long been out or is a writer. A member that accepts writes alone has its own rule. The last line continues the alert for ten minutes if the sidecars then give no evidence. That line alone would be one evaluation late on vmalert.',
       expr: [
         `${maxBy(settings, [], QUORUM_LOST)} == 1`,
         `unless ${on} ${selectContradiction(settings, records, WRITES_ALONE)}`,
@@ -114,7 +117,7 @@ function buildWritesFailingAlerts(context: AlertContext): readonly OutagePage[] 
   const { olderWritesBlocked, writable, writesFailing } = records;
   const on = `on ${formatLabels(settings)}`;
   const summary = `Writes to ${ensemble} are failing: {{ $labels.reason }}.`;
-  const details = `Members that report blocked writes:${listPodsWith(context, 'quorum_probe_writes_blocked')}. Recent findings:${listRecentFindings(context)}.`;
+  const details = `Members that report blocked writes:${listPodsWith(context, 'quorum_probe_writes_blocked')}. Current findings:${listCurrentFindings(context)}.`;
   return [
     {
       name: 'QuorumWritesFailing',

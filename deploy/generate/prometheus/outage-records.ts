@@ -3,8 +3,9 @@
  * scraped and recorded series has `on (…)`, because vmalert and Thanos can add labels to their results.
  */
 import { listFindingCodes } from '../../../src/problems/findings.ts';
+import { buildConcurrentWritersRecord } from './concurrent-writers.ts';
 import { excludeDeparted, type MemberRecords } from './member-records.ts';
-import { formatLabels, matchFindings, maxBy, type RecordingRule } from './promql.ts';
+import { countMembers, formatLabels, matchFindings, maxBy, type RecordingRule } from './promql.ts';
 import type { ReplicaRecords } from './replica-records.ts';
 import type { RuleSettings } from './settings.ts';
 
@@ -15,6 +16,7 @@ export type OutageRecords = Readonly<
     | 'writesFailing'
     | 'activeLeaders'
     | 'groupPrimaries'
+    | 'concurrentWriters'
     | 'hasQuorum'
     | 'olderWritesBlocked'
     | 'writable',
@@ -30,7 +32,8 @@ export const QUORUM_LOST = 'quorum_probe_quorum_lost';
 export const WRITES_ALONE = `quorum_probe_finding{${matchFindings('QuorumLost')}}`;
 const WRITES_BLOCKED = 'quorum_probe_writes_blocked';
 const LEADERS = 'quorum_probe_member_role{role="leader"} == 1';
-const OUT_OF_QUORUM = 'quorum_probe_in_quorum == 0';
+const IN_QUORUM = 'quorum_probe_in_quorum';
+const OUT_OF_QUORUM = `${IN_QUORUM} == 0`;
 
 /** Builds the rules in the order in which Prometheus must evaluate them. */
 export function buildOutageRecords(settings: RuleSettings, inputs: Inputs): OutageRecords {
@@ -55,6 +58,7 @@ export function buildOutageRecords(settings: RuleSettings, inputs: Inputs): Outa
     },
     activeLeaders,
     groupPrimaries: buildGroupPrimariesRecord(settings, inputs),
+    concurrentWriters: buildConcurrentWritersRecord(settings),
     hasQuorum,
     olderWritesBlocked,
     writable: {
@@ -78,8 +82,13 @@ export function selectContradiction(
 ): string {
   return [
     '(',
+    // One or two samples may all have met the same election, so the sample before them counts too. That delays
+    // the page, so it applies only if a member has long been out, or if QuorumTwoLeaders may be about to fire.
+    `  (max_over_time(${IN_QUORUM}[125s]) and ${IN_QUORUM} and count_over_time(${IN_QUORUM}[75s]) < 3`,
+    `      and on ${formatLabels(settings)} (max_over_time(${IN_QUORUM}[3m]) == 0 or quorum_probe_primary == 1)`,
     // The range bridges an election or a failed scrape, and is empty if scrapes are further apart.
-    `  (max_over_time(quorum_probe_in_quorum[75s]) or quorum_probe_in_quorum) == 1 unless ${QUORUM_LOST} == 1`,
+    `    or max_over_time(${IN_QUORUM}[75s]) or ${IN_QUORUM}) == 1`,
+    `  unless ${QUORUM_LOST} == 1`,
     `  ${excludeDeparted(settings, departed)}`,
     `  or ${inMaintenance.record}`,
     ...(alsoSelected === undefined ? [] : [`  or ${alsoSelected} == 1`]),
@@ -111,26 +120,16 @@ function buildMaintenanceRecord(
   };
 }
 
-/** Counts the selected members. Each counts once, even if two Prometheus replicas or two jobs scrape it. */
-export function countMembers(
-  settings: RuleSettings,
-  { departed }: Pick<MemberRecords, 'departed'>,
-  members: string,
-): string {
-  return [
-    `count by ${formatLabels(settings)} (group by ${formatLabels(settings, 'pod', 'instance')} (`,
-    `  ${members}`,
-    `  ${excludeDeparted(settings, departed)}`,
-    '))',
-  ].join('\n');
-}
-
-function buildActiveLeadersRecord(settings: RuleSettings, inputs: Inputs): RecordingRule {
+function buildActiveLeadersRecord(settings: RuleSettings, { departed }: Inputs): RecordingRule {
   return {
     comment:
-      'The number of leaders. A hung former leader keeps its role, so leaders that are known to be out of the quorum do not count.',
+      "The number of leaders, by the members' last samples. A hung former leader keeps its role, so leaders that are known to be out of the quorum do not count.",
     record: `${settings.by.join('_')}:active_leaders:count`,
-    expr: countMembers(settings, inputs, `${LEADERS} unless ignoring (role) ${OUT_OF_QUORUM}`),
+    expr: countMembers(
+      settings,
+      `${LEADERS} unless ignoring (role) ${OUT_OF_QUORUM}`,
+      excludeDeparted(settings, departed),
+    ),
   };
 }
 
@@ -138,7 +137,7 @@ function buildGroupPrimariesRecord(settings: RuleSettings, { departed }: Inputs)
   const ensemble = formatLabels(settings);
   return {
     comment:
-      'The largest number of members that accept the writes of one monitored group. The value of the gauge identifies the group, and the range bridges a failed scrape.',
+      'The largest number of members that accept the writes of one monitored group, by their last samples. The value of the gauge identifies the group, and the range bridges a failed scrape. No alert reads this record, because it is 2 after a failover too.',
     record: `${settings.by.join('_')}:group_primaries:max`,
     expr: [
       `max by ${ensemble} (count_values by ${ensemble} ("primary_group", max by ${formatLabels(settings, 'pod', 'instance')} (`,

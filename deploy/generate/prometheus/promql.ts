@@ -25,6 +25,18 @@ export function maxBy(
   return `max by ${formatLabels(settings, ...extraLabels)} (${expr})`;
 }
 
+/**
+ * Counts the members that the lines of a query select. Each counts once, even if two Prometheus replicas
+ * or two jobs scrape it.
+ */
+export function countMembers(settings: RuleSettings, ...lines: readonly string[]): string {
+  return [
+    `count by ${formatLabels(settings)} (group by ${formatLabels(settings, 'pod', 'instance')} (`,
+    ...lines.map((line) => `  ${line}`),
+    '))',
+  ].join('\n');
+}
+
 /** Selects the series of a sidecar that answered. VictoriaMetrics drops the first one while it is NaN. */
 export const ANSWERING_SIDECAR = '(quorum_probe_in_quorum or quorum_probe_ready)';
 

@@ -73,6 +73,7 @@ function listGroups(settings: RuleSettings): readonly Group<RecordingRule | Aler
         records.writable,
         ...buildOutageAlerts(context),
         records.groupPrimaries,
+        records.concurrentWriters,
       ],
     },
     {

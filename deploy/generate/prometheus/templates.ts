@@ -21,8 +21,6 @@ interface SeriesList {
   readonly metric: string;
   /** Label matchers in addition to those that select the ensemble or pod. */
   readonly matchers?: string;
-  /** If this duration is set, the list uses the maximum of each series over that time. */
-  readonly window?: string;
   /** A comparison that filters the series, such as ` == 0`. */
   readonly where: string;
   readonly sortBy: string;
@@ -64,14 +62,12 @@ export function buildPathTemplate(labels: readonly string[], last: string): stri
 
 /** Builds a template pipeline that queries a metric with the alert's own values for `labels`. */
 function buildQueryTemplate(
-  { metric, matchers, window, where }: Pick<SeriesList, 'metric' | 'matchers' | 'window' | 'where'>,
+  { metric, matchers, where }: SeriesList,
   labels: readonly string[],
 ): string {
   const selector = [matchers, ...labels.map((label) => `${label}=%q`)].filter(Boolean).join(',');
   const values = labels.map((label) => `$labels.${label}`).join(' ');
-  const series = `${metric}{${selector}}`;
-  const query = window === undefined ? series : `max_over_time(${series}[${window}])`;
-  return `printf ${JSON.stringify(`${query}${where}`)} ${values} | query`;
+  return `printf ${JSON.stringify(`${metric}{${selector}}${where}`)} ${values} | query`;
 }
 
 function buildListTemplate(list: SeriesList, labels: readonly string[]): string {

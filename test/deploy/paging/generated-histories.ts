@@ -1,5 +1,4 @@
 /** Random outages and random maintenance. A seed always gives the same history. */
-import { createHash } from 'node:crypto';
 import {
   defineHarmless,
   defineOutage,
@@ -19,21 +18,10 @@ import {
   type State,
   UNSURE,
 } from './history.ts';
-
-interface Random {
-  between(min: number, max: number): number;
-  pick<Choice>(first: Choice, ...others: Choice[]): Choice;
-}
+import { createRandom, type Random } from './random.ts';
 
 export function generateHistory(seed: number): History {
-  let draws = 0;
-  const between = (min: number, max: number): number =>
-    min +
-    (createHash('sha256').update(`${seed} ${draws++}`).digest().readUInt32BE() % (max - min + 1));
-  const random: Random = {
-    between,
-    pick: (first, ...others) => others[between(0, others.length) - 1] ?? first,
-  };
+  const random = createRandom(`${seed}`);
   return seed % 2 === 0 ? generateOutage(seed, random) : generateMaintenance(seed, random);
 }
 

@@ -10,6 +10,8 @@ export interface Member {
   readonly findings?: readonly string[];
   readonly blockedBy?: OutageReason;
   readonly isPrimary?: boolean;
+  /** The hash of the Sentinels' group whose writes the server accepts. */
+  readonly primaryGroup?: number;
   readonly isOnlyVoter?: boolean;
 }
 
@@ -92,6 +94,21 @@ export function defineHarmless(
   { before = HEALTHY, after = before }: Surroundings = {},
 ): History {
   return { name, states: expand([WARM_UP_SECONDS, before], ...phases, [AFTERMATH_SECONDS, after]) };
+}
+
+/** Starts the history later, so that it meets other moments of the evaluations. */
+export function delayHistory<Delayed extends History>(history: Delayed, seconds: number): Delayed {
+  const { states, outage } = history;
+  return {
+    ...history,
+    states: [...expand([seconds, states[0] ?? NO_PODS]), ...states],
+    ...(outage !== undefined && {
+      outage: {
+        startSeconds: outage.startSeconds + seconds,
+        endSeconds: outage.endSeconds + seconds,
+      },
+    }),
+  };
 }
 
 /** The outage lasts for all `phases`. The phases in `later` are harmless. */

@@ -1,6 +1,7 @@
 /** Scrapes a history as a stack would, and formats the samples for `promtool test rules`. */
 import type { InputSeries } from '../../lab/accuracy/alerts/series.ts';
 import type { History } from './history.ts';
+import { createRandom } from './random.ts';
 import { type Samples, simulatePod } from './sidecar-model.ts';
 import type { Stack } from './stacks.ts';
 
@@ -32,6 +33,15 @@ export function listRuns(histories: readonly History[], count = ALIGNMENTS.lengt
       alignment,
     })),
   );
+}
+
+/** Gives each history an alignment of its own, which depends only on its name. */
+export function listRandomRuns(histories: readonly History[]): Run[] {
+  return histories.map((history) => {
+    const { between } = createRandom(history.name);
+    const offsetSeconds = [0, 1, 2].map(() => between(0, 60 / STEP_SECONDS - 1) * STEP_SECONDS);
+    return { history, alignment: { shiftSeconds: between(0, 59), offsetSeconds } };
+  });
 }
 
 /** The first and the last state last for as long as `totalSeconds` needs. */
@@ -77,9 +87,16 @@ function formatSeries(
 ): InputSeries[] {
   const skip = (seconds: number): string => '_ '.repeat(seconds / STEP_SECONDS);
   return [...new Set(scrapes.flatMap(Object.keys))].map((series) => {
+    const instance = /instance="[^"]*"/.exec(series)?.[0];
+    const last = scrapes.findLastIndex((samples) => series in samples);
+    const isRemoved =
+      instance !== undefined &&
+      !Object.keys(scrapes[last + 1] ?? {}).some((key) => key.includes(instance));
     const values = scrapes.map(({ [series]: value }, count) => {
       if (value !== undefined) return stack.dropsNaN && Number.isNaN(value) ? '_' : value;
-      const hasEnded = scrapes[count - 1]?.[series] !== undefined;
+      // Prometheus marks the series of a removed target as stale only two intervals after its last scrape.
+      const hasEnded =
+        isRemoved && count > last ? count === last + 2 : scrapes[count - 1]?.[series] !== undefined;
       return hasEnded && !stack.lacksStalenessMarkers ? 'stale' : '_';
     });
     const separator = ` ${skip(stack.scrapeSeconds - STEP_SECONDS)}`;

@@ -10,15 +10,17 @@ import { deployFolder } from '../render.ts';
 import { listHistories } from './all-histories.ts';
 import { UNBROKEN_OUTAGES } from './histories.ts';
 import type { History } from './history.ts';
-import { listRuns } from './input-series.ts';
+import { listRandomRuns, listRuns } from './input-series.ts';
+import { COMPARING_PAGES, isVisibleToOlderSidecars, listLeaderChanges } from './leader-changes.ts';
 import { type Result, readPagingRules, scoreRuns } from './score.ts';
-import { STACKS } from './stacks.ts';
+import { STACKS, type Stack } from './stacks.ts';
 
 type StackName = keyof typeof STACKS;
 
 const skip = skipWithout('promtool');
 const DEFAULT_STACK: StackName = 'Scrapes every 15 s, evaluations every 30 s';
-const RULES = readPagingRules(join(deployFolder, 'prometheus/rules.yaml'));
+const RULES_FILE = join(deployFolder, 'prometheus/rules.yaml');
+const RULES = readPagingRules(RULES_FILE);
 const HISTORIES = listHistories(10);
 
 function score(stack: StackName, histories: readonly History[]): Result[] {
@@ -98,6 +100,26 @@ const PITFALLS: readonly (readonly [StackName, ...string[]])[] = [
 for (const [stack, ...names] of PITFALLS) {
   test(`the rules page correctly on this stack: ${stack}`, { skip }, () => {
     assert.deepEqual(listFaults(score(stack, [...BASICS, ...names].map(findHistory))), []);
+  });
+}
+
+const EVERY_MINUTE: Stack = { scrapeSeconds: 60, evaluationSeconds: 30 };
+
+for (const [name, stack, repeats] of [
+  ['Scrapes every 60 s', EVERY_MINUTE, 6],
+  [
+    'Scrapes every 60 s, of 0.7.0 and 0.6.0',
+    { ...EVERY_MINUTE, releases: ['0.7.0', '0.7.0', '0.6.0'] },
+    2,
+  ],
+  ['No staleness markers', STACKS['No staleness markers'], 1],
+] as const satisfies readonly (readonly [string, Stack, number])[]) {
+  test(`a split brain pages, but a change of the writer does not: ${name}`, { skip }, () => {
+    const histories = listLeaderChanges(repeats, Math.ceil(repeats / 3)).filter(
+      (history) => !('releases' in stack) || isVisibleToOlderSidecars(history),
+    );
+    const rules = readPagingRules(RULES_FILE, COMPARING_PAGES);
+    assert.deepEqual(listFaults(scoreRuns(rules, stack, listRandomRuns(histories))), []);
   });
 }
 

@@ -1,8 +1,19 @@
 /** Serves histories in real time, as scrape targets on loopback. Each has its index as its namespace. */
+import { basename, dirname } from 'node:path/posix';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { serveTargets } from '../../fleet/targets.ts';
+import type { Alert, Prometheus } from '../../support/prometheus.ts';
 import { maintainTargetFile } from '../../support/target-file.ts';
 import type { History } from './history.ts';
-import { type Samples, simulatePod } from './sidecar-model.ts';
+import { createRandom } from './random.ts';
+import { type Release, type Samples, simulatePod } from './sidecar-model.ts';
+
+/** How the sidecars of one history differ from current ones that answer each scrape of the job's interval. */
+export interface Scraping {
+  readonly intervalSeconds?: number;
+  readonly failedPercent?: number;
+  readonly release?: Release;
+}
 
 export interface Replay {
   readonly scrapeConfigs: readonly object[];
@@ -16,7 +27,7 @@ const KUBE_PATH = '/kube-state-metrics';
 
 /** The replay keeps the list of targets in `targetsFile`, so that pods can come and go. */
 export async function serveHistories(
-  histories: readonly History[],
+  histories: readonly (History & { readonly scraping?: Scraping })[],
   targetsFile: string,
 ): Promise<Replay> {
   let startMs: number | null = null;
@@ -25,21 +36,37 @@ export async function serveHistories(
   /** After its end, a history stays in its last state. */
   const readCurrent = <Value>(timeline: readonly Value[]): Value | undefined =>
     timeline[Math.min(readSeconds(), timeline.length - 1)];
-  const pods = histories.flatMap((history, namespace) =>
+  const pods = histories.flatMap(({ scraping = {}, ...history }, namespace) =>
     [0, 1, 2].map((index) => ({
       namespace: `${namespace}`,
       pod: `db-${index}`,
-      timeline: simulatePod(history, index, 'current'),
+      scraping,
+      timeline: simulatePod(history, index, scraping.release ?? 'current'),
     })),
   );
-  const listTargets = () =>
-    pods.flatMap(({ namespace, pod, timeline }) => {
+  const podsByPath = new Map(pods.map((each) => [`/${each.namespace}/${each.pod}`, each]));
+  const listLabels = () =>
+    pods.flatMap(({ namespace, pod, scraping: { intervalSeconds }, timeline }) => {
       const target = readCurrent(timeline);
       if (!target) return [];
       const instance = `${namespace}/${pod}/${target.address}`;
-      const labels = { namespace, pod, instance, ensemble: 'db', __metrics_path__: `/${instance}` };
-      return [{ labels, samples: target.samples }];
+      return {
+        namespace,
+        pod,
+        instance,
+        ensemble: 'db',
+        __metrics_path__: `/${instance}`,
+        ...(intervalSeconds !== undefined && { __scrape_interval__: `${intervalSeconds}s` }),
+      };
     });
+  const scrape = (path: string): Samples | null => {
+    const { timeline = [], scraping } = podsByPath.get(dirname(path)) ?? {};
+    const target = readCurrent(timeline);
+    const draw = createRandom(`${path} ${readSeconds()}`).between(1, 100);
+    const isAnswered =
+      `${target?.address}` === basename(path) && draw > (scraping?.failedPercent ?? 0);
+    return isAnswered ? (target?.samples ?? null) : null;
+  };
   const server = await serveTargets(async (path) => {
     if (path === KUBE_PATH) {
       return histories
@@ -48,12 +75,12 @@ export async function serveHistories(
         )
         .join('');
     }
-    const samples = listTargets().find(({ labels }) => labels.__metrics_path__ === path)?.samples;
+    const samples = scrape(path);
     return samples ? formatSamples(samples) : null;
   });
   const targets = [`127.0.0.1:${server.port}`];
   const stopDiscovery = maintainTargetFile(targetsFile, () =>
-    listTargets().map(({ labels }) => ({ targets, labels })),
+    listLabels().map((labels) => ({ targets, labels })),
   );
   return {
     scrapeConfigs: [
@@ -69,6 +96,31 @@ export async function serveHistories(
       server.close();
     },
   };
+}
+
+export interface Poll {
+  readonly atSeconds: number;
+  readonly alerts: readonly Alert[];
+}
+
+export const POLL_SECONDS = 5;
+
+/** Records the firing alerts with these names until the replay's clock reaches `endSeconds`. */
+export async function pollAlerts(
+  stack: Prometheus,
+  replay: Replay,
+  names: readonly unknown[],
+  endSeconds: number,
+): Promise<Poll[]> {
+  const polls: Poll[] = [];
+  while (replay.readSeconds() < endSeconds) {
+    await sleep(POLL_SECONDS * 1000);
+    const alerts = (await stack.alerts()).filter(({ labels }) =>
+      names.includes(labels['alertname']),
+    );
+    polls.push({ atSeconds: replay.readSeconds(), alerts });
+  }
+  return polls;
 }
 
 function formatSamples(samples: Samples): string {

@@ -21,7 +21,7 @@ export interface Score {
 export type Result = Run & Score;
 
 export const PAGES: readonly unknown[] = ['QuorumLost', 'QuorumWritesFailing', 'QuorumTwoLeaders'];
-const GROUP_WAIT_SECONDS = 30;
+export const GROUP_WAIT_SECONDS = 30;
 /** A sidecar's timer needs a minute to recover, and the page then lasts for three more. */
 const MAX_RESOLUTION_SECONDS = 400;
 /** promtool limits a query to 10,000 samples, so it gets only a few runs at a time. */
@@ -37,11 +37,11 @@ const ruleSchema = z.object({
 });
 const fileSchema = z.object({ groups: z.array(z.object({ rules: z.array(ruleSchema) })) });
 
-/** Reads the paging alerts and the records that they need, without their annotations. */
-export function readPagingRules(file: string): Rule[] {
+/** Reads the named alerts and the records that they need, without their annotations. */
+export function readPagingRules(file: string, alerts = PAGES): Rule[] {
   const { groups } = fileSchema.parse(parse(readFileSync(file, 'utf8')));
   const rules = groups.flatMap((group) => group.rules);
-  const needed = new Set(rules.filter(({ alert }) => PAGES.includes(alert)));
+  const needed = new Set(rules.filter(({ alert }) => alerts.includes(alert)));
   for (const { expr } of needed)
     for (const rule of rules) if (rule.record && expr.includes(rule.record)) needed.add(rule);
   return rules.filter((rule) => needed.has(rule));

@@ -7,7 +7,7 @@ import {
 } from '../../../src/quorum/outage-timer.ts';
 import type { History, Member } from './history.ts';
 
-export type Release = 'current' | '0.6.0' | '0.5.0';
+export type Release = 'current' | '0.7.0' | '0.6.0' | '0.5.0';
 
 /** The keys have the form `metric` or `metric,label="value"`. */
 export type Samples = Readonly<Record<string, number>>;
@@ -53,6 +53,7 @@ function createSidecar(
 ): (member: Member, nowMs: number) => Samples {
   const codes = [...new Set(members.flatMap(({ findings = [] }) => findings))];
   const reasons = [...new Set(members.flatMap(({ blockedBy }) => blockedBy ?? []))];
+  const roles = [...new Set(['leader', ...members.flatMap(({ role }) => role ?? [])])];
   let quorumTimer = IDLE_OUTAGE_TIMER;
   let writesTimer = IDLE_OUTAGE_TIMER;
   let hasHadQuorum = false;
@@ -62,8 +63,10 @@ function createSidecar(
     const samples: Record<string, number> = {
       quorum_probe_in_quorum: inQuorum === null ? Number.NaN : Number(inQuorum),
       quorum_probe_ready: Number(inQuorum === true),
-      'quorum_probe_member_role,role="leader"': Number(role === 'leader'),
+      quorum_probe_voters: member.isOnlyVoter ? 1 : 3,
     };
+    for (const each of roles)
+      samples[`quorum_probe_member_role,role="${each}"`] = Number(each === role);
     for (const code of codes)
       samples[`quorum_probe_finding,code="${code}"`] = Number(findings.includes(code));
     if (release === '0.5.0') return samples;
@@ -80,6 +83,9 @@ function createSidecar(
       const isFailing = isOutage(writesTimer) && reason === latestReason;
       samples[`quorum_probe_writes_failing,reason="${reason}"`] = Number(isFailing);
     }
+    if (release === '0.7.0') return samples;
+
+    samples['quorum_probe_primary_group'] = member.primaryGroup ?? 0;
     return samples;
   };
 }

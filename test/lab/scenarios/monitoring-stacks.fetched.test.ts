@@ -7,15 +7,14 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { buildRuleFile } from '../../../deploy/generate/prometheus/rules.ts';
 import { DEFAULT_SETTINGS } from '../../../deploy/generate/prometheus/settings.ts';
 import { expandVariables, listDashboardQueries } from '../../deploy/dashboard-queries.ts';
 import { listHistories } from '../../deploy/paging/all-histories.ts';
 import type { History } from '../../deploy/paging/history.ts';
-import { type Replay, serveHistories } from '../../deploy/paging/replay.ts';
+import { type Poll, pollAlerts, serveHistories } from '../../deploy/paging/replay.ts';
 import { PAGES, scoreEvaluations } from '../../deploy/paging/score.ts';
-import { type Alert, type Prometheus, startPrometheus } from '../../support/prometheus.ts';
+import { type Prometheus, startPrometheus } from '../../support/prometheus.ts';
 import { isInstalled } from '../../support/tools.ts';
 import { checkRequirements } from '../harness/requirements.ts';
 import { buildPrometheus3 } from '../systems/prometheus/prometheus-3.ts';
@@ -26,7 +25,6 @@ import {
 
 /** Longer histories are cut off after this time. */
 const REPLAY_SECONDS = 720;
-const POLL_MS = 5000;
 /** vmalert's default delay of 30 s comes on top of the two minutes, so it can miss a shorter outage. */
 const MIN_OUTAGE_SECONDS = 180;
 
@@ -48,11 +46,6 @@ const NINETY_DAYS = {
   __interval: '2h',
   __interval_ms: `${2 * 3_600_000}`,
 };
-
-interface Poll {
-  readonly atSeconds: number;
-  readonly alerts: readonly Alert[];
-}
 
 const skip = await checkRequirements([
   { name: 'go (package golang-go)', met: async () => isInstalled('go') },
@@ -80,7 +73,9 @@ test('the shipped rules and dashboards work on other stacks', { skip }, async (t
   stacks.push(['Prometheus 3', await startPrometheus({ ...configuration, program })]);
   stacks.push(['vmalert', await startVictoriaMetrics(configuration, folder)]);
   replay.start();
-  const polls = await Promise.all(stacks.map(([, stack]) => pollAlerts(stack, replay)));
+  const polls = await Promise.all(
+    stacks.map(([, stack]) => pollAlerts(stack, replay, PAGES, REPLAY_SECONDS)),
+  );
 
   for (const [index, [name, stack]] of stacks.entries()) {
     const own = polls[index] ?? [];
@@ -129,18 +124,6 @@ test('the shipped rules and dashboards work on other stacks', { skip }, async (t
     });
   }
 });
-
-async function pollAlerts(stack: Prometheus, replay: Replay): Promise<Poll[]> {
-  const polls: Poll[] = [];
-  while (replay.readSeconds() < REPLAY_SECONDS) {
-    await sleep(POLL_MS);
-    const alerts = (await stack.alerts()).filter(({ labels }) =>
-      PAGES.includes(labels['alertname']),
-    );
-    polls.push({ atSeconds: replay.readSeconds(), alerts });
-  }
-  return polls;
-}
 
 function score(history: History, namespace: string, polls: readonly Poll[]) {
   const evaluations = polls.map(({ atSeconds, alerts }) => ({
