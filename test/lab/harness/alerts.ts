@@ -3,11 +3,14 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Prometheus } from '../../support/prometheus.ts';
 import { TimingError } from '../../support/timing.ts';
 import type { Ensemble } from './ensemble.ts';
+import type { Member } from './members.ts';
 import { waitUntilSettled } from './scenario.ts';
 
 export interface AlertScenario {
   readonly fault: () => Promise<unknown>;
-  /** The alerts that must fire, as `NAME` or `NAME POD`. */
+  /** The members that the fault or its repair makes unready. */
+  readonly breaks: readonly Member[];
+  /** The alerts that must fire, in the form of `queryAlerts`. */
   readonly fires: readonly string[];
   /** Alerts that may also fire. Any other alert fails the test. */
   readonly mayFire?: readonly string[];
@@ -21,10 +24,13 @@ const FIRES_MS = 100_000;
 const RESOLVES_MS = 100_000;
 const POLL_MS = 500;
 const FIRING = 'ALERTS{alertstate="firing"}';
-const FLAPPING = 'QuorumLeaderFlapping|QuorumMemberFlapping';
-const FIRING_FOR_FAULT = `ALERTS{alertstate="firing",alertname!~"${FLAPPING}"}`;
-/** Successive scenarios can cause four elections or break one member three times, and those alerts then rightly fire. */
-const repairedEnsembles = new WeakSet<Ensemble>();
+/** The flapping alerts count earlier scenarios too, and outlast the repair. */
+const FIRING_FOR_FAULT =
+  'ALERTS{alertstate="firing",alertname!~"QuorumLeaderFlapping|QuorumMemberFlapping"}';
+/** QuorumMemberFlapping is true for a member that has failed this often. */
+const FLAPPING_FAILURES = 3;
+/** The members that the ensemble's scenarios have broken so far, once for each scenario. */
+const brokenMembers = new WeakMap<Ensemble, readonly Member[]>();
 
 /**
  * Injects a fault, waits for the expected alerts, repairs the fault, and waits until all alerts
@@ -33,7 +39,7 @@ const repairedEnsembles = new WeakSet<Ensemble>();
 export async function runAlertScenario(
   ensemble: Ensemble,
   prometheus: Prometheus,
-  { fault, fires, mayFire = [], during, repair }: AlertScenario,
+  { fault, breaks, fires, mayFire = [], during, repair }: AlertScenario,
 ): Promise<void> {
   const began = Date.now();
   /**
@@ -41,8 +47,10 @@ export async function runAlertScenario(
    */
   const fired = async (): Promise<string[]> => {
     const seconds = Math.ceil((Date.now() - began) / 1000);
-    return queryAlerts(prometheus, `count_over_time(${FIRING_FOR_FAULT}[${seconds}s])`);
+    return queryAlerts(prometheus, `count_over_time(${FIRING}[${seconds}s])`);
   };
+  const earlier = brokenMembers.get(ensemble) ?? [];
+  brokenMembers.set(ensemble, [...earlier, ...breaks]);
   await fault();
   const deadline = Date.now() + FIRES_MS;
   let missing = fires;
@@ -52,20 +60,13 @@ export async function runAlertScenario(
     missing = fires.filter((name) => !names.includes(name));
   }
   try {
-    if (!repairedEnsembles.has(ensemble))
-      assert.deepEqual(
-        await queryAlerts(prometheus, `ALERTS{alertstate="firing",alertname=~"${FLAPPING}"}`),
-        [],
-        'nothing may flap before the first repair',
-      );
     if (missing.length === 0) await during?.();
   } finally {
-    repairedEnsembles.add(ensemble);
     await repair();
     await waitUntilSettled(ensemble);
   }
   await prometheus.until(FIRING_FOR_FAULT, RESOLVES_MS, (answer) => answer.length === 0);
-  const expected = [...fires, ...mayFire];
+  const expected = [...fires, ...mayFire, ...listFlappingAlerts(ensemble, earlier, breaks)];
   assert.deepEqual(
     (await fired()).filter((name) => !expected.includes(name)),
     [],
@@ -76,11 +77,30 @@ export async function runAlertScenario(
   }
 }
 
-/** Returns the alerts that match the expression, as `NAME` or `NAME POD`. */
+/** Lists the flapping alerts that the scenarios justify. Only several scenarios can cause four elections. */
+function listFlappingAlerts(
+  { members }: Ensemble,
+  earlier: readonly Member[],
+  current: readonly Member[],
+): string[] {
+  const countFailures = (member: Member): number =>
+    [...earlier, ...current].filter((broken) => broken === member).length;
+  return [
+    ...(earlier.length > 0 ? ['QuorumLeaderFlapping'] : []),
+    ...members
+      .filter((member) => countFailures(member) >= FLAPPING_FAILURES)
+      .map(({ pod }) => `QuorumMemberFlapping ${pod.name}`),
+  ];
+}
+
+/**
+ * Returns the alerts that match the expression, as `NAME` or `NAME POD`. QuorumWarningFinding covers many
+ * unrelated findings, so it has the form `NAME POD CODE`.
+ */
 export async function queryAlerts(prometheus: Prometheus, expression = FIRING): Promise<string[]> {
   const answer = await prometheus.query(expression);
-  const names = answer.map(({ labels }) =>
-    [labels['alertname'], labels['pod']].filter(Boolean).join(' '),
+  const names = answer.map(({ labels: { alertname, pod, code } }) =>
+    [alertname, pod, alertname === 'QuorumWarningFinding' && code].filter(Boolean).join(' '),
   );
   return [...new Set(names)];
 }

@@ -57,23 +57,20 @@ describe('the alerts of a Prometheus that scrapes the agents of a meshed ensembl
     prometheus.query('prometheus_rule_evaluation_failures_total > 0');
   const everyPod = (alert: string): string[] =>
     ensemble.members.map(({ pod }) => `${alert} ${pod.name}`);
-  // The shortened delay is 20 s, so a side effect of a fault, such as closed connections or lost packets,
-  // can outlast it. In Alertmanager, the page of each of these faults inhibits that alert.
-  const listSideEffects = (): string[] => everyPod('QuorumWarningFinding');
 
   it('fire for a mesh that delivers to loopback, until the mesh is upgraded', () =>
     runAlertScenario(ensemble, prometheus, {
       fault: async () => {},
+      breaks: ensemble.members,
       fires: ['QuorumLost', 'QuorumNoLeader', ...everyPod('QuorumMeshLoopbackDelivery')],
       mayFire: [
-        ...listSideEffects(),
+        // The proxies accept each connection and then close it.
+        ...everyPod('QuorumWarningFinding').map((alert) => `${alert} handshake-fails`),
         ...everyPod('QuorumMemberNotReady'),
         ...everyPod('QuorumCriticalFinding'),
-        // The repair restarts the members in turn, including the first leader, and their scrapes
-        // are not simultaneous.
+        // The repair restarts the members in turn, including the first leader.
         ...everyPod('QuorumMemberOut'),
         'QuorumMembersMissing',
-        'QuorumTwoLeaders',
       ],
       repair: async () => {
         delivery = 'passthrough';
@@ -101,13 +98,14 @@ describe('the alerts of a Prometheus that scrapes the agents of a meshed ensembl
     const [follower] = groupByRole(ensemble).followers;
     await runAlertScenario(ensemble, prometheus, {
       fault: () => follower.server.stop('SIGKILL'),
+      breaks: [follower],
       fires: [
         'QuorumMarginZero',
         'QuorumMembersMissing',
         `QuorumMemberOut ${follower.pod.name}`,
         `QuorumCriticalFinding ${follower.pod.name}`,
       ],
-      mayFire: [...listSideEffects(), `QuorumMemberNotReady ${follower.pod.name}`],
+      mayFire: [`QuorumMemberNotReady ${follower.pod.name}`],
       during: async () => {
         const empty: string[] = [];
         for (const query of listDashboardQueries()) {
@@ -130,14 +128,12 @@ describe('the alerts of a Prometheus that scrapes the agents of a meshed ensembl
     const killed = [leader, followers[0]];
     await runAlertScenario(ensemble, prometheus, {
       fault: () => Promise.all(killed.map(({ server }) => server.stop('SIGKILL'))),
+      breaks: ensemble.members,
       fires: ['QuorumLost', 'QuorumNoLeader'],
       mayFire: [
-        ...listSideEffects(),
         ...everyPod('QuorumMemberNotReady'),
         ...everyPod('QuorumCriticalFinding'),
         // After the repair, two members may form a quorum well before the third joins it.
-        // The third may have elected itself, and then waits for followers until its initLimit.
-        'QuorumTwoLeaders',
         ...everyPod('QuorumMemberOut'),
         'QuorumMembersMissing',
       ],
@@ -154,6 +150,7 @@ describe('the alerts of a Prometheus that scrapes the agents of a meshed ensembl
       fault: async () => {
         partition = await ensemble.fabric.isolate(follower.pod);
       },
+      breaks: [follower],
       fires: [
         `QuorumStalledLink ${leader.pod.name}`,
         'QuorumMarginZero',
@@ -162,7 +159,6 @@ describe('the alerts of a Prometheus that scrapes the agents of a meshed ensembl
       ],
       // After its timeout, the follower starts an election that no peer receives.
       mayFire: [
-        ...listSideEffects(),
         `QuorumStalledLink ${follower.pod.name}`,
         `QuorumMemberNotReady ${follower.pod.name}`,
       ],
@@ -176,6 +172,7 @@ describe('the alerts of a Prometheus that scrapes the agents of a meshed ensembl
     const [follower] = followers;
     await runAlertScenario(ensemble, prometheus, {
       fault: async () => follower.server.signal('SIGSTOP'),
+      breaks: [follower],
       fires: [
         `QuorumProcessHung ${follower.pod.name}`,
         'QuorumMarginZero',
@@ -185,7 +182,6 @@ describe('the alerts of a Prometheus that scrapes the agents of a meshed ensembl
       // The leader's probe sees a silent peer. In Alertmanager, QuorumProcessHung inhibits that
       // alert.
       mayFire: [
-        ...listSideEffects(),
         `QuorumMemberNotReady ${follower.pod.name}`,
         `QuorumStalledLink ${leader.pod.name}`,
       ],
@@ -198,6 +194,8 @@ describe('the alerts of a Prometheus that scrapes the agents of a meshed ensembl
     const [follower] = groupByRole(ensemble).followers;
     await runAlertScenario(ensemble, prometheus, {
       fault: () => follower.agent.stop('SIGKILL'),
+      // A restarted sidecar is unready until it has settled.
+      breaks: [follower],
       fires: [`QuorumProbeDown ${follower.pod.name}`],
       repair: () => follower.agent.start(),
     });
