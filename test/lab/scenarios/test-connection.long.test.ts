@@ -1,6 +1,8 @@
 // Real servers must keep a test connection open, and must still elect a leader while they are tested.
 
 import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { eventually } from '../../support/eventually.ts';
 import { createEnsemble, type Ensemble, startTogether } from '../harness/ensemble.ts';
@@ -60,6 +62,7 @@ for (const [label, configure] of Object.entries(SERVERS)) {
           withinMs: TIMEOUT_MS,
           check: () => results[2 * MIN_TESTS - 1] ?? null,
         });
+        await assertListenersSurvived(ensemble);
         assert.deepEqual(new Set(results), new Set(['open']));
         tested.push(await measureElectionMs(ensemble));
       } finally {
@@ -71,6 +74,15 @@ for (const [label, configure] of Object.entries(SERVERS)) {
   });
 }
 
+/** After this message, ZooKeeper closes its election port for a second, which a test connection could miss. */
+async function assertListenersSurvived({ members }: Ensemble): Promise<void> {
+  for (const { directory, pod } of members) {
+    const log = await readFile(join(directory, 'zookeeper.log'), 'utf8');
+    assert.ok(log.includes('my election bind port'), `${pod.name} does not log its listener`);
+    assert.equal(/Exception while listening.*\n.*/.exec(log)?.[0], undefined, pod.name);
+  }
+}
+
 async function measureElectionMs(ensemble: Ensemble): Promise<number> {
   const { leader, followers } = groupByRole(ensemble);
   const startMs = performance.now();
@@ -79,6 +91,11 @@ async function measureElectionMs(ensemble: Ensemble): Promise<number> {
     followers.some(({ pod }) => states[pod.index]?.mode === 'leader'),
   );
   const durationMs = Math.round(performance.now() - startMs);
+  // A quick election can end before the next poll of the killed server. Its last responses would then let the
+  // ensemble count as settled, and the test would connect to a server that has not opened its port yet.
+  await ensemble.watch.until('the killed leader is seen to be down', TIMEOUT_MS, (states) =>
+    states.some(({ mode }, index) => index === leader.pod.index && mode === 'refused'),
+  );
   await leader.server.start();
   return durationMs;
 }
