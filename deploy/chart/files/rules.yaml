@@ -150,7 +150,7 @@ groups:
                 == last_over_time(quorum_probe_member_role{role="leader"}[35s]) > 0
                 unless ignoring (role) (last_over_time(quorum_probe_primary[1m]) or min_over_time(quorum_probe_in_quorum[1m]) == 0)
             )) > 1
-            or max by (cluster, namespace, ensemble, statefulset) (count_values by (cluster, namespace, ensemble, statefulset) ("primary_group", max by (cluster, namespace, ensemble, statefulset, pod, instance) (
+            or max by (cluster, namespace, ensemble, statefulset) (count_values without (pod, instance) ("primary_group", max by (cluster, namespace, ensemble, statefulset, pod, instance) (
               last_over_time(quorum_probe_primary_group[1m] offset 1m)
                 == min_over_time(quorum_probe_primary_group[1m])
                 == last_over_time(quorum_probe_primary_group[35s]) > 0
@@ -318,7 +318,7 @@ groups:
               == last_over_time(quorum_probe_member_role{role="leader"}[125s]) > 0
               unless ignoring (role) (last_over_time(quorum_probe_primary[3m]) or min_over_time(quorum_probe_in_quorum[3m]) == 0)
           )) > 1
-          or max by (cluster, namespace, ensemble, statefulset) (count_values by (cluster, namespace, ensemble, statefulset) ("primary_group", max by (cluster, namespace, ensemble, statefulset, pod, instance) (
+          or max by (cluster, namespace, ensemble, statefulset) (count_values without (pod, instance) ("primary_group", max by (cluster, namespace, ensemble, statefulset, pod, instance) (
             last_over_time(quorum_probe_primary_group[3m] offset 3m)
               == min_over_time(quorum_probe_primary_group[3m])
               == last_over_time(quorum_probe_primary_group[125s]) > 0

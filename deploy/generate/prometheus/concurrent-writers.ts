@@ -33,7 +33,8 @@ export function countConcurrentWriters(settings: RuleSettings, period: Period): 
   );
   return [
     `${writers} > 1`,
-    `or max by ${ensemble} (count_values by ${ensemble} ("primary_group", max by ${member} (`,
+    // In a subquery, `count_values by` of Prometheus 2.42 can lose a label after the first step.
+    `or max by ${ensemble} (count_values without (pod, instance) ("primary_group", max by ${member} (`,
     `  ${selectSteady('quorum_probe_primary_group', period)}`,
     '))) > 1',
   ].join('\n');

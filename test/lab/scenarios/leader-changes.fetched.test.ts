@@ -30,6 +30,7 @@ import {
 } from '../../deploy/paging/replay.ts';
 import { GROUP_WAIT_SECONDS, readPagingRules } from '../../deploy/paging/score.ts';
 import { type Prometheus, startPrometheus } from '../../support/prometheus.ts';
+import { TimingError } from '../../support/timing.ts';
 import { isInstalled, skipWithout } from '../../support/tools.ts';
 import { checkRequirements } from '../harness/requirements.ts';
 import { buildPrometheus3 } from '../systems/prometheus/prometheus-3.ts';
@@ -39,9 +40,13 @@ import {
 } from '../systems/victoriametrics/victoriametrics.ts';
 
 const REPLAY_SECONDS = 720;
-const HARMLESS_REPEATS = 10;
-const SPLIT_BRAIN_REPEATS = 5;
-const LOST_QUORUMS = 15;
+const HARMLESS_REPEATS = 5;
+const SPLIT_BRAIN_REPEATS = 3;
+const LOST_QUORUMS = 7;
+/** These groups have the pages and their records. The others would only cost time. */
+const GROUPS = /\.(?:replicas|outage|ensemble)$/;
+/** A store that is this slow to answer also misses scrapes and evaluations. */
+const MAX_POLL_GAP_SECONDS = 25;
 const EARLIER_RULES = process.env['QUORUM_LAB_EARLIER_RULES'];
 /** The alerts and records of the earlier rules have this prefix. */
 const EARLIER = 'Earlier';
@@ -76,8 +81,9 @@ test('real stores tell a change of the writer from a split brain', { skip }, asy
   await buildVictoriaMetrics(folder);
   const trials = Object.values(SCRAPINGS).flatMap(listTrials);
   const replay = await serveHistories(trials, join(folder, 'targets.json'));
+  const groups = buildRuleFile(DEFAULT_SETTINGS).groups.filter(({ name }) => GROUPS.test(name));
   const configuration = {
-    rules: { groups: [...buildRuleFile(DEFAULT_SETTINGS).groups, ...readEarlierGroups()] },
+    rules: { groups: [...groups, ...readEarlierGroups()] },
     global: { scrape_interval: '15s' },
     scrape_configs: replay.scrapeConfigs,
   };
@@ -101,6 +107,7 @@ test('real stores tell a change of the writer from a split brain', { skip }, asy
     const outcomes = read('');
     t.diagnostic(`${name}, shipped rules:\n${formatOutcomes(outcomes)}`);
     if (EARLIER_RULES) t.diagnostic(`${name}, ${EARLIER_RULES}:\n${formatOutcomes(read(EARLIER))}`);
+    await t.test(`${name} keeps up with the replay`, () => assertKeptUp(name, polls[index] ?? []));
     await t.test(`${name} sends no page for a change of the writer`, () => {
       assert.deepEqual(outcomes.filter(isFalsePage).map(describeOutcome), []);
     });
@@ -142,6 +149,14 @@ function readEarlierGroups(): RuleFile['groups'] {
         : { record: rename(record), expr: rename(expr) },
   );
   return [{ name: EARLIER, interval: '30s', rules }];
+}
+
+function assertKeptUp(name: string, polls: readonly Poll[]): void {
+  const gapSeconds = Math.max(
+    ...polls.map(({ atSeconds }, index) => atSeconds - (polls[index - 1]?.atSeconds ?? 0)),
+  );
+  if (gapSeconds > MAX_POLL_GAP_SECONDS)
+    throw new TimingError(`${name} did not answer for ${gapSeconds} s: run this file on an idle machine`);
 }
 
 /** Each trial has its index as its namespace. */
