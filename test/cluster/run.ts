@@ -129,11 +129,12 @@ async function runFile(
   file: string,
   results: string,
 ): Promise<boolean> {
+  // With `--test`, Node.js 20 cannot load a reporter that is written in TypeScript.
   const reporters =
     options.summaries === undefined
-      ? ['--test-reporter=spec']
+      ? ['--test', '--test-reporter=spec']
       : listReporterOptions(getSummaryPath(options.summaries, file));
-  const runner = ['--test', ...reporters, join(SCENARIOS, file)];
+  const runner = [...reporters, join(SCENARIOS, file)];
   const [program = '', ...args] = [...within, process.execPath, '--import', 'tsx', ...runner];
   if (interrupted) return false;
   console.log(`\n== ${file}`);

@@ -4,8 +4,7 @@ import { json } from 'node:stream/consumers';
 import { test } from 'node:test';
 import reportResult from './result-reporter.ts';
 
-const FILE = '/lab/a.test.ts';
-const pass = (data: object) => ({ type: 'test:pass', data: { file: FILE, details: {}, ...data } });
+const pass = (data: object) => ({ type: 'test:pass', data: { details: {}, ...data } });
 const PASSED = pass({ name: 'works' });
 const SKIPPED = pass({ name: 'waits', skip: 'it takes long' });
 const FAILED = {
@@ -24,9 +23,9 @@ test('the summary names the failed tests, and the skipped ones with their reason
   });
 });
 
-test('neither a suite nor a file without tests counts as a test that has passed', async () => {
+test('a suite does not count as a test that has passed', async () => {
   const suite = pass({ name: 'a suite', details: { type: 'suite' } });
-  assert.deepEqual(await readSummary(suite, pass({ name: FILE })), {
+  assert.deepEqual(await readSummary(suite), {
     result: 'passed',
     passedCount: 0,
     failed: [],

@@ -12,10 +12,9 @@ export default async function* reportResult(
   for await (const { type, data } of events) {
     if (type === 'test:fail') failures.push(data);
     if (type !== 'test:pass') continue;
-    const { name, skip, file, details } = data;
+    const { name, skip, details } = data;
     if (skip) skipped.push({ name, reason: skip === true ? 'the test gives no reason' : skip });
-    // `node --test` reports a file without any test as a test that has passed.
-    else if (details.type !== 'suite' && name !== file) passedCount += 1;
+    else if (details.type !== 'suite') passedCount += 1;
   }
   const summary: Summary = {
     result: classifyFailures(failures),
