@@ -15,6 +15,7 @@ import { deriveChangeHistory, fetchChangeHistory } from './collect/changes.ts';
 import {
   checkNetworkPolicies,
   fetchNetworkPolicies,
+  type ListedNetworkPolicies,
   type ObservedMember,
 } from './collect/closed-ports.ts';
 import {
@@ -82,11 +83,7 @@ async function collectAndAnalyze(
     collectEnsembleData(located, request, kubelets, dependencies),
     fetchNetworkPolicies(dependencies.kubectl),
   ]);
-  const collected = await addResourceChecks(
-    collection,
-    resources,
-    request.explain ? 'all' : 'rejoin',
-  );
+  const collected = await addResourceChecks(collection, resources);
   const analyze = (data: CollectedEnsembleData): EnsembleInspectionResult => ({
     located,
     login: overrides,
@@ -94,7 +91,7 @@ async function collectAndAnalyze(
     ...analyzeCollectedData(data, overrides),
   });
   const inspection = analyze(applyDetectionOverrides(collected, overrides));
-  const explained = await addExplanations(inspection, request, kubelets, dependencies);
+  const explained = await addExplanations(inspection, policies, request, kubelets, dependencies);
   const gaps = [...explained.gaps];
   // In ambient mode, a NetworkPolicy sees only the tunnel's port, which `fetchMeshResources` has checked.
   const networkPolicies = explained.meshResources?.isAmbient
@@ -121,6 +118,7 @@ async function collectAndAnalyze(
 /** Reads the logs, events and further objects that the first analysis calls for. */
 async function addExplanations(
   inspection: EnsembleInspectionResult,
+  networkPolicies: ListedNetworkPolicies,
   request: DataCollectionOptions,
   kubelets: KubeletRequests,
   dependencies: DataCollectionDependencies,
@@ -147,6 +145,7 @@ async function addExplanations(
     peerPorts: listPeerPortsInUse(inspection.parsed),
     connected: diagnosis.members.flatMap(({ name, report }) => (report?.inQuorum ? name : [])),
     explainsFailure,
+    networkPolicies,
   };
   const [withLogs, sidecarPolicy, meshResources, changes] = await Promise.all([
     explainsFailure

@@ -12,7 +12,7 @@ import {
   requiresManualPodReplacement,
   usesOnDeleteStrategy,
 } from '../../kubernetes/stateful-set.ts';
-import type { ClusterResources, ResourceScope } from '../collect/cluster-resources.ts';
+import type { ClusterResources } from '../collect/cluster-resources.ts';
 import type { CollectedEnsembleData, KubernetesResourceProblem } from '../collect/collection.ts';
 import { collectOrReportGap } from '../collect/gaps.ts';
 import { summarizePodStatus } from '../collect/pod-details.ts';
@@ -55,12 +55,11 @@ const REJOIN_CHECKS: typeof CHECKS = [
 export async function addResourceChecks(
   collection: CollectedEnsembleData,
   resources: ClusterResources,
-  scope: ResourceScope,
 ): Promise<CollectedEnsembleData> {
   const gaps = [...collection.gaps];
   const reportGap = (message: string) => gaps.push(message);
   const problems = await Promise.all(
-    (scope === 'all' ? CHECKS : REJOIN_CHECKS).map((check) =>
+    (resources.scope === 'all' ? CHECKS : REJOIN_CHECKS).map((check) =>
       collectOrReportGap(reportGap, `the Kubernetes objects (${check.name})`, null, () =>
         check(resources),
       ),

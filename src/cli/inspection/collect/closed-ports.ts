@@ -4,7 +4,7 @@
  */
 import { isPeerPort, type Profile } from '../../../model/profile.ts';
 import { sanitizeLine } from '../../../util/terminal.ts';
-import { getObjects, type Kubectl } from '../../kubernetes/kubectl.ts';
+import { getObjects, type Kubectl, type KubectlGetFailure } from '../../kubernetes/kubectl.ts';
 import {
   evaluateAnyIngress,
   evaluateConnection,
@@ -50,18 +50,24 @@ type Path = PodConnection & PolicyVerdict;
 const MAX_TESTS_PER_PORT = 3;
 const PASSED_TEST_LIFETIME_MS = 30_000;
 
-export function fetchNetworkPolicies(kubectl: Kubectl) {
-  return getObjects(kubectl, [NETWORK_POLICY_RESOURCE], (objects) => [
-    ...parseNetworkPolicies(objects),
-  ]);
+export interface ListedNetworkPolicies {
+  readonly objects: readonly unknown[];
+  readonly failure: KubectlGetFailure | null;
+}
+
+export function fetchNetworkPolicies(kubectl: Kubectl): Promise<ListedNetworkPolicies> {
+  // Only the managed fields show when a policy was last changed.
+  const args = [NETWORK_POLICY_RESOURCE, '--show-managed-fields'];
+  return getObjects(kubectl, args, (objects) => [...objects]);
 }
 
 /** Returns null if the policies allow everything that the ensemble needs. */
 export async function checkNetworkPolicies(
-  { objects: policies, failure }: Awaited<ReturnType<typeof fetchNetworkPolicies>>,
+  { objects, failure }: ListedNetworkPolicies,
   input: PortCheckInput,
 ): Promise<NetworkPolicyCheck | null> {
   if (failure !== null && failure.why !== 'no-such-kind') return { listError: failure.reason };
+  const policies = parseNetworkPolicies(objects);
   if (policies.length === 0) return null;
   const check = { ...input, policies };
   const [peers, clients] = await Promise.all([checkPeerPorts(check), checkClientPorts(check)]);

@@ -9,6 +9,7 @@ import type { EnsembleKubernetesObjects } from './locate.ts';
 
 /** The ensemble and its related objects. A field is null if the objects could not be read. */
 export interface ClusterResources extends EnsembleKubernetesObjects {
+  readonly scope: ResourceScope;
   readonly profile: Profile;
   /** The number of voting members, which is lower than `size` if some pods are observers. */
   readonly voters: number | null;

@@ -62,6 +62,7 @@ export async function fetchClusterResources(
   if (terminatingClaims === null) reportGap('persistentvolumeclaims cannot be read');
   const resources = {
     ...located,
+    scope,
     profile,
     voters: await collectOrReportGap(reportGap, 'the number of voters', null, countVoters),
     services,

@@ -6,17 +6,17 @@ import {
   type MeshIdentity,
   parseAuthorizationPolicies,
 } from '../../kubernetes/authorization-policies.ts';
-import { getObjects, type Kubectl } from '../../kubernetes/kubectl.ts';
+import { getObjects, type Kubectl, type KubectlGetFailure } from '../../kubernetes/kubectl.ts';
 import {
   AMBIENT_REDIRECTION_ANNOTATION,
   hasIstioProxy,
   isAmbientPod,
 } from '../../kubernetes/mesh-redirection.ts';
-import { NETWORK_POLICY_RESOURCE } from '../../kubernetes/network-policies.ts';
 import { parseConfigMaps, parseNamespaces } from '../../kubernetes/objects.ts';
 import { parseConfigFile } from '../../kubernetes/settings/config-file.ts';
 import { mayApplyToPod, parseTrafficResources } from '../../kubernetes/traffic-resources.ts';
 import { checkAmbientPolicies, DEFAULT_MESH_IDENTITY, listNames } from './ambient-policies.ts';
+import type { ListedNetworkPolicies } from './closed-ports.ts';
 import type { MeshResources } from './collection.ts';
 import type { GapReporter } from './gaps.ts';
 import type { EnsembleKubernetesObjects } from './locate.ts';
@@ -33,10 +33,7 @@ const SIDECAR_KINDS = {
   Sidecar: 'sidecars.networking.istio.io',
   EnvoyFilter: 'envoyfilters.networking.istio.io',
 };
-const AMBIENT_KINDS = {
-  AuthorizationPolicy: COMMON_KINDS.AuthorizationPolicy,
-  NetworkPolicy: NETWORK_POLICY_RESOURCE,
-};
+const POLICY_KINDS = ['AuthorizationPolicy', 'NetworkPolicy'];
 
 interface MeshRequest {
   /** The mesh that the pods' sockets show. */
@@ -46,13 +43,22 @@ interface MeshRequest {
   readonly connected: readonly string[];
   /** If false, only the policies of ambient mode are checked, and no resource is listed as a suspect. */
   readonly explainsFailure: boolean;
+  readonly networkPolicies: ListedNetworkPolicies;
+}
+
+interface KindList {
+  readonly kind: string;
+  /** False if the objects of the other namespaces are missing. */
+  readonly isComplete: boolean;
+  readonly objects: readonly unknown[];
+  readonly failure: KubectlGetFailure | null;
 }
 
 /** Returns null if the pods are not in an Istio mesh. */
 export async function fetchMeshResources(
   kubectl: Kubectl,
   located: EnsembleKubernetesObjects,
-  { observed, peerPorts, connected, explainsFailure }: MeshRequest,
+  { observed, peerPorts, connected, explainsFailure, networkPolicies }: MeshRequest,
   reportGap: GapReporter,
 ): Promise<MeshResources | null> {
   const { pods, set } = located;
@@ -63,11 +69,14 @@ export async function fetchMeshResources(
   const kinds = {
     ...(explainsFailure && COMMON_KINDS),
     ...(explainsFailure && hasProxies && SIDECAR_KINDS),
-    ...(isAmbient && AMBIENT_KINDS),
+    ...(isAmbient && { AuthorizationPolicy: COMMON_KINDS.AuthorizationPolicy }),
   };
-  const lists = await Promise.all(
+  const istioLists = await Promise.all(
     Object.entries(kinds).map(([kind, resource]) => listKind(kubectl, kind, resource)),
   );
+  const lists = isAmbient
+    ? [...istioLists, { ...networkPolicies, kind: 'NetworkPolicy', isComplete: true }]
+    : istioLists;
   const failed = lists.filter(({ failure }) => failure && failure.why !== 'no-such-kind');
   if (failed.length > 0) {
     reportGap(
@@ -138,23 +147,16 @@ async function findAmbientPods(
 }
 
 /** Lists an Istio kind in all namespaces, or only in the members' namespace if RBAC allows no more. */
-async function listKind(kubectl: Kubectl, kind: string, resource: string) {
+async function listKind(kubectl: Kubectl, kind: string, resource: string): Promise<KindList> {
   const list = (...flags: string[]) =>
     getObjects(kubectl, [resource, ...flags], (objects) => [...objects]);
-  // Only the managed fields show when a policy was last changed.
-  if (kind === 'NetworkPolicy')
-    return { kind, isComplete: true, ...(await list('--show-managed-fields')) };
   const everywhere = await list('--all-namespaces');
   const isComplete = everywhere.failure?.why !== 'forbidden';
   return { kind, isComplete, ...(isComplete ? everywhere : await list()) };
 }
 
-function describeUnlistedPolicies({
-  kind,
-  failure,
-  isComplete,
-}: Awaited<ReturnType<typeof listKind>>): string[] {
-  if (!(kind in AMBIENT_KINDS) || failure?.why === 'no-such-kind') return [];
+function describeUnlistedPolicies({ kind, failure, isComplete }: KindList): string[] {
+  if (!POLICY_KINDS.includes(kind) || failure?.why === 'no-such-kind') return [];
   if (failure !== null) return [`the ${kind} resources cannot be listed (${failure.reason})`];
   return isComplete
     ? []

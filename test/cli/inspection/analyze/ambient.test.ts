@@ -2,7 +2,14 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parsePods } from '../../../../src/cli/kubernetes/objects.ts';
 import { ADDRESSES } from '../../../commands/scan/captures.ts';
-import { diagnoseAsJson, loadCapturedCluster, pod, withObjects, withPod } from '../fake-cluster.ts';
+import {
+  diagnoseAsJson,
+  loadCapturedCluster,
+  pod,
+  runDiagnose,
+  withObjects,
+  withPod,
+} from '../fake-cluster.ts';
 
 const MODE = 'istio.io/dataplane-mode';
 const AMBIENT = { [MODE]: 'ambient' };
@@ -73,4 +80,17 @@ test('the tunnel is blocked only if no policy of an isolated direction allows it
 test('the advice names no NetworkPolicy if none exists', async () => {
   const { causes } = await diagnoseOutage([], { labels: AMBIENT });
   assert.doesNotMatch(JSON.stringify(causes), /network ?polic/i);
+});
+
+test('an inspection in ambient mode lists the NetworkPolicies once', async () => {
+  const cluster = withObjects(loadCapturedCluster('none-basic', 'healthy', 'healthy'), {
+    pods: parsePods(ADDRESSES.map((address, at) => pod(`zookeeper-${at}`, address))).map((one) => ({
+      ...one,
+      metadata: { ...one.metadata, labels: { ...one.metadata.labels, ...AMBIENT } },
+    })),
+    'networkpolicies.networking.k8s.io': [createPolicy([{ port: 3888 }])],
+  });
+  const { calls, out } = await runDiagnose(cluster, ['statefulset/zookeeper']);
+  assert.match(out, /policy-blocks-tunnel/);
+  assert.equal(calls.filter((call) => call.includes('networkpolicies')).length, 1);
 });
