@@ -76,7 +76,10 @@ async function assertBothCommands(expected: string, scenario: Partial<RolloutSce
 }
 
 test('rollout evicts nothing without the headless Service, and says if it cannot list Services', async () => {
-  await assertBothCommands('rejoin-at-risk', { objects: { services: [] } });
+  await assertBothCommands('rejoin-at-risk', {
+    ...configure(formatServers(formatPodName)),
+    objects: { services: [] },
+  });
   const { outcome, text } = await run(admit(PLAIN), {
     objects: { services: 'Error from server (Forbidden): forbidden' },
   });
