@@ -3,6 +3,7 @@ import { portOverrideOptionType } from '../../config/values.ts';
 import { declaresQuorumTls } from '../../profiles/from-settings.ts';
 import { overridePorts, PROFILES } from '../../profiles/index.ts';
 import { buildConnectRetryEnvoyFilter } from '../../report/findings/mesh-remedies.ts';
+import type { Match } from '../../util/pure/match.ts';
 import { quoteShellArgument } from '../../util/pure/shell.ts';
 import { DATAPLANE_MODE_LABEL } from '../kubernetes/mesh-redirection.ts';
 import { parseEnvoyFilters, parseNamespaces } from '../kubernetes/objects.ts';
@@ -12,6 +13,7 @@ import { formatObjectName, isSameNamespace, type StatefulSet } from './manifest.
 import { type Advice, createNote } from './messages.ts';
 import {
   EXCLUDED_PORTS_ANNOTATION,
+  keepsPortInMesh,
   listPortsExcludedByUser,
   type PeerPortPlan,
   planPeerPort,
@@ -68,6 +70,21 @@ export function planPeerQueriesInMesh(
   // Ambient mode cannot exclude a port from the mesh (istio#49829).
   const note = `the pods are in Istio's ambient mode, so the sidecars query each other through the mesh. Any AuthorizationPolicy for these pods must allow port ${SIDECAR_HTTP_PORT} between the members, and STRICT mTLS rejects a Prometheus outside the mesh`;
   return { changes: [], advice: createNote(note) };
+}
+
+/** Decides whether Prometheus gets the sidecar's metrics from Istio's agent, as in deploy/istio/scrape-through-mesh.yaml. */
+export function isScrapedThroughProxy(set: StatefulSet, { objects, services }: Manifests): Match {
+  const annotations = set.spec.template.metadata?.annotations;
+  const isMerged = ['prometheus.io/port', 'prometheus.istio.io/scrape-targets'].some((key) =>
+    String(annotations?.[key] ?? '')
+      .split(/\D+/)
+      .includes(String(SIDECAR_HTTP_PORT)),
+  );
+  const isInMesh = keepsPortInMesh(set, services);
+  const mode = readMeshMode(set, objects);
+  if (mode === 'sidecar' && isInMesh) return true;
+  const isPossible = isMerged && (mode === 'sidecar' || (mode === 'unknown' && isInMesh));
+  return isPossible ? null : false;
 }
 
 /** A StatefulSet that names no namespace may belong to any Namespace of the input. */

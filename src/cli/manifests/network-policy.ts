@@ -37,11 +37,15 @@ import {
   getBaseName,
   groupRulesByOwners,
   type MissingRule,
+  selectIsolatedPods,
 } from './separate-policy.ts';
 import { SIDECAR_HTTP_PORT, SIDECAR_POD_LABEL } from './sidecar.ts';
 import { readUndoRecord } from './undo-record.ts';
 
 const AMBIENT_KUBELET_CIDR = '169.254.7.127/32';
+
+/** Istio's agent serves the pod's merged metrics here (https://istio.io/latest/docs/ops/integrations/prometheus/). */
+const ISTIO_METRICS_PORT = 15_020;
 
 /** Returns the port on which a NetworkPolicy sees the requests between the sidecars. */
 export function choosePeerPolicyPort(set: StatefulSet, objects: readonly unknown[]): number {
@@ -180,7 +184,7 @@ export function warnAboutMissingRules(
       const policy = {
         ...group,
         namespace: set.metadata.namespace,
-        podSelector: getPodSelector(set),
+        podSelector: selectIsolatedPods(getPodSelector(set), owners),
       };
       return owners.slice(0, 1).map(
         ({ metadata }): Message => ({
@@ -221,9 +225,10 @@ export function warnAboutChartPolicy(set: StatefulSet, all: readonly NetworkPoli
 export function warnAboutBlockedMonitoring(
   { set, port, prometheusNamespace }: SidecarTraffic,
   policies: readonly NetworkPolicy[],
+  isScrapedThroughProxy: Match,
 ): readonly Message[] {
   const warnUnlessAllowed = (
-    allows: (rule: NetworkPolicyRule) => boolean,
+    allows: (rule: NetworkPolicyRule) => Match,
     text: string,
   ): Message[] => {
     const blocking = listBlockingPolicies([
@@ -244,6 +249,19 @@ export function warnAboutBlockedMonitoring(
           `--prometheus-namespace for port ${SIDECAR_HTTP_PORT}${condition}`,
         )
       : [];
+  const warnAboutAgentScrapes = (condition = '') =>
+    warnUnlessAllowed(
+      (rule) =>
+        matchAll([
+          allowsPort(rule, ISTIO_METRICS_PORT),
+          prometheusNamespace === undefined || matchNamespace(rule, prometheusNamespace),
+        ]),
+      `Prometheus needs a rule for port ${ISTIO_METRICS_PORT}${condition}. Istio's agent serves the sidecar's metrics on that port, and --prometheus-namespace opens only port ${SIDECAR_HTTP_PORT}`,
+    );
+  // The agent's port has further endpoints, so `inject` does not open it for another namespace.
+  if (isScrapedThroughProxy === true) return warnAboutAgentScrapes();
+  if (isScrapedThroughProxy === null)
+    return [...warnAboutDirectScrapes(), ...warnAboutAgentScrapes(' if it scrapes through Istio')];
   if (port !== AMBIENT_TUNNEL_PORT) return warnAboutDirectScrapes();
   return [
     // The tunnel reaches every port of the servers, so `inject` does not open it for another namespace.

@@ -1,12 +1,12 @@
 /** Opens the sidecar's port with a separate NetworkPolicy, which leaves the user's objects unchanged. */
 
 import { quoteShellArgument } from '../../util/pure/shell.ts';
-import { labelSelectorSchema } from '../kubernetes/label-selector.ts';
 import { parseNetworkPolicies } from '../kubernetes/network-policies.ts';
 import { CONTAINER_NAME } from '../kubernetes/pods.ts';
 import { formatDocument } from './admission-policy.ts';
 import type { Manifests } from './grouped-manifests.ts';
 import { formatObjectName, getPodSelector, isSameNamespace } from './manifest.ts';
+import { isScrapedThroughProxy } from './mesh.ts';
 import { createNote, type InjectResult, listMessagesAbout, type Message } from './messages.ts';
 import {
   choosePeerPolicyPort,
@@ -25,6 +25,7 @@ import {
   getBaseName,
   groupRulesByOwners,
   type RuleGroup,
+  selectIsolatedPods,
 } from './separate-policy.ts';
 import { formatNamespaceFlag } from './update-strategy.ts';
 
@@ -71,7 +72,7 @@ export function generatePeerNetworkPolicy(
         ...leftovers,
       ]),
       ...warnAboutChartPolicy(set, others),
-      ...warnAboutBlockedMonitoring(traffic, others),
+      ...warnAboutBlockedMonitoring(traffic, others, isScrapedThroughProxy(set, manifests)),
     ],
   };
 }
@@ -82,7 +83,7 @@ function formatPolicy({ name, rules, owners }: RuleGroup, traffic: SidecarTraffi
   const references = owners.flatMap(({ metadata }) =>
     metadata.uid ? { name: metadata.name, uid: metadata.uid } : [],
   );
-  const podSelector = intersectSelectors([getPodSelector(set), owners[0]?.spec.podSelector]);
+  const podSelector = selectIsolatedPods(getPodSelector(set), owners);
   const policy = buildSeparatePolicy(
     { name, namespace: set.metadata.namespace, podSelector, rules },
     references,
@@ -98,16 +99,4 @@ function formatPolicy({ name, rules, owners }: RuleGroup, traffic: SidecarTraffi
           text: `${purpose}. Delete it before you remove NetworkPolicy ${formatNames(owners)}, because on its own it would block the servers' traffic`,
         };
   return { text: formatDocument(policy, [`${message.text}.`]), messages: [message] };
-}
-
-/** The selectors all match the same pod template, so their labels cannot conflict. */
-function intersectSelectors(values: readonly unknown[]): object {
-  const selectors = values.map((value) => labelSelectorSchema.safeParse(value).data);
-  const matchExpressions = selectors.flatMap((selector) => selector?.matchExpressions ?? []);
-  return {
-    matchLabels: Object.fromEntries(
-      selectors.flatMap((selector) => Object.entries(selector?.matchLabels ?? {})),
-    ),
-    ...(matchExpressions.length > 0 && { matchExpressions }),
-  };
 }

@@ -58,6 +58,23 @@ function describeExclusion({ spec }: StatefulSet): string {
   return `inject added port ${PORT} to the pod annotation ${EXCLUDED_PORTS_ANNOTATION}, so mTLS and AuthorizationPolicies do not protect the sidecar's reports${override}`;
 }
 
+function isPortExcluded(set: StatefulSet): boolean {
+  return listExcludedPorts(set).some((port) => port === PORT || port === '*');
+}
+
+function findServiceWithPort(
+  set: StatefulSet,
+  services: readonly ServiceObject[],
+): ServiceObject | undefined {
+  const service = findHeadlessService(set, services);
+  return service?.spec.ports?.some(({ port }) => port === SIDECAR_HTTP_PORT) ? service : undefined;
+}
+
+/** Returns true if the user has chosen to send the sidecar's traffic through the mesh. */
+export function keepsPortInMesh(set: StatefulSet, services: readonly ServiceObject[]): boolean {
+  return !isPortExcluded(set) && findServiceWithPort(set, services) !== undefined;
+}
+
 export interface PeerPortPlan {
   readonly changes: readonly FieldChange[];
   readonly advice: Advice;
@@ -72,15 +89,14 @@ export function planPeerPort(
   services: readonly ServiceObject[],
   isMeshLikely: boolean,
 ): PeerPortPlan {
-  const excluded = listExcludedPorts(set);
-  if (excluded.includes(PORT) || excluded.includes('*')) return { changes: [], advice: null };
-  const service = findHeadlessService(set, services);
-  if (service?.spec.ports?.some(({ port }) => port === SIDECAR_HTTP_PORT)) {
+  if (isPortExcluded(set)) return { changes: [], advice: null };
+  const service = findServiceWithPort(set, services);
+  if (service !== undefined) {
     const note = `${formatObjectName(service)} declares port ${PORT}, so the sidecars query each other through the mesh. Any AuthorizationPolicy for these pods must allow that port between the members`;
     return { changes: [], advice: isMeshLikely && createNote(note) };
   }
   return {
-    changes: [{ path: EXCLUDED_PORTS_PATH, value: [...excluded, PORT].join(',') }],
+    changes: [{ path: EXCLUDED_PORTS_PATH, value: [...listExcludedPorts(set), PORT].join(',') }],
     advice: isMeshLikely
       ? describeExclusion(set)
       : createNote(`an annotation takes port ${PORT} out of the mesh if the pods use Istio`),

@@ -16,6 +16,7 @@ import { applyObjectChanges } from './apply-changes.ts';
 import { type ManifestDocument, parseEditedDocument } from './documents.ts';
 import type { Manifests } from './grouped-manifests.ts';
 import { formatObjectName, isSameNamespace, type StatefulSet } from './manifest.ts';
+import { isScrapedThroughProxy } from './mesh.ts';
 import { createNote, type Message } from './messages.ts';
 import {
   choosePeerPolicyPort,
@@ -140,7 +141,7 @@ export function addPeerRules(
         queriesPeers,
         after.filter((policy) => !isChartPolicy(policy)),
       ),
-      ...warnAboutBlockedMonitoring(traffic, after),
+      ...warnAboutBlockedMonitoring(traffic, after, isScrapedThroughProxy(set, manifests)),
     ];
   });
   return { drafts: results, messages: [...notes, ...warnings] };

@@ -4,6 +4,7 @@
  * It therefore names the policies that it supplements as its owners, and Kubernetes deletes it with the last of them.
  */
 import { quoteShellArgument } from '../../util/pure/shell.ts';
+import { labelSelectorSchema } from '../kubernetes/label-selector.ts';
 import {
   type Direction,
   NAMESPACE_NAME_LABEL,
@@ -79,6 +80,23 @@ export function groupRulesByOwners(name: string, rules: readonly MissingRule[]):
 /** Returns the name from which `groupRulesByOwners` has derived that of a policy. */
 export function getBaseName({ metadata }: NetworkPolicy): string {
   return metadata.name.replace(/-egress$/, '');
+}
+
+/**
+ * Narrows a StatefulSet's selector to the pods that the first owner isolates already. The running pods may
+ * lack a label of the new template. Both selectors match that template, so their labels cannot conflict.
+ */
+export function selectIsolatedPods(setSelector: unknown, owners: RuleGroup['owners']): object {
+  const selectors = [setSelector, owners[0]?.spec.podSelector].map(
+    (value) => labelSelectorSchema.safeParse(value).data,
+  );
+  const matchExpressions = selectors.flatMap((selector) => selector?.matchExpressions ?? []);
+  return {
+    matchLabels: Object.fromEntries(
+      selectors.flatMap((selector) => Object.entries(selector?.matchLabels ?? {})),
+    ),
+    ...(matchExpressions.length > 0 && { matchExpressions }),
+  };
 }
 
 export function buildSeparatePolicy(

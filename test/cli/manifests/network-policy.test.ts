@@ -246,3 +246,48 @@ test("warns if the monitoring chart's policy would isolate open pods", () => {
     );
   }
 });
+
+test('the printed policy selects no pod that its owner leaves open', () => {
+  const shared = MEMBERS.replace(
+    'podSelector: {matchLabels: {app: zk}}',
+    'podSelector: {matchLabels: {quorum-probe: observed}}',
+  );
+  const other =
+    'apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: web}\nspec: {template: {metadata: {labels: {quorum-probe: observed}}}}\n';
+  const { report } = runInject(
+    `${shared}  ingress: [{ports: [{port: 2888}, {port: 3888}]}]\n---\n${other}`,
+    ...MONITOR,
+  );
+  const printed =
+    /go-template='(.*)'/.exec(report.join('\n'))?.[1] ?? assert.fail(report.join('\n'));
+  // The running pods get the second label only when they are replaced.
+  assert.deepEqual(JSON.parse(printed).spec.podSelector, {
+    matchLabels: { app: 'zk', 'quorum-probe': 'observed' },
+  });
+});
+
+const IN_MESH = 'sidecar.istio.io/inject: "true"';
+const MERGED = 'prometheus.io/port: "4888"';
+const AGENT_RULE = '  ingress: [{ports: [{port: 15020}]}]\n';
+
+for (const [title, annotations, isDeclared, rules, expected] of [
+  ['the port stays in the mesh', IN_MESH, true, '', /port 15020\. /],
+  ['the mesh is unknown', MERGED, true, '', /port 15020 if it scrapes through Istio/],
+  ['a rule allows that port', IN_MESH, true, AGENT_RULE, null],
+  ['the port is excluded from the mesh', IN_MESH, false, '', null],
+  ['nothing suggests a mesh', '', true, '', null],
+] as const) {
+  test(`the warning about Istio's metrics port, if ${title}`, () => {
+    const input = (MEMBERS + rules)
+      .replace(
+        'metadata: {labels: {app: zk}}',
+        `metadata: {labels: {app: zk}, annotations: {${annotations}}}`,
+      )
+      .replace('clusterIP: None', `clusterIP: None, ports: [{port: ${isDeclared ? 4888 : 2888}}]`);
+    for (const mode of [[], ['--policy']]) {
+      const report = runInject(input, ...MONITOR, PROMETHEUS, ...mode).report.join('\n');
+      if (expected === null) assert.doesNotMatch(report, /15020/);
+      else assert.match(report, expected);
+    }
+  });
+}
