@@ -93,6 +93,22 @@ export async function getObjects<T>(
   return { objects: read(all ?? []), failure: result.kind === 'failed' ? result : unread };
 }
 
+/**
+ * Runs a `kubectl delete` command even if the user's kuberc makes deletions interactive. A kubectl before
+ * 1.29 has no such preference, and rejects the flag before it sends a request. Turning kuberc off would
+ * work everywhere, but would also disable its allowlist of credential plugins.
+ */
+export async function deleteWithoutPrompt(
+  kubectl: Kubectl,
+  args: readonly string[],
+  limits: CallLimits,
+): Promise<KubectlResult> {
+  const result = await kubectl.run([...args, '--interactive=false'], limits);
+  const lacksFlag =
+    result.kind === 'failed' && result.stderr?.includes('unknown flag: --interactive') === true;
+  return lacksFlag ? await kubectl.run(args, limits) : result;
+}
+
 interface KubectlOptions {
   /** The name or path of the kubectl executable. */
   readonly program: string;

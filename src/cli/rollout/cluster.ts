@@ -11,7 +11,12 @@ import { readPodEvents } from '../inspection/collect/pod-events.ts';
 import type { DataCollectionDependencies } from '../inspection/collect/read-pod.ts';
 import { type EnsembleInspectionResult, inspectEnsemble } from '../inspection/inspect.ts';
 import { FIELD_MANAGER_FLAG } from '../kubernetes/field-manager.ts';
-import { DEFAULT_KUBECTL_LIMITS, getObjects, type KubectlResult } from '../kubernetes/kubectl.ts';
+import {
+  DEFAULT_KUBECTL_LIMITS,
+  deleteWithoutPrompt,
+  getObjects,
+  type KubectlResult,
+} from '../kubernetes/kubectl.ts';
 import { parseDisruptionBudgets, parsePods } from '../kubernetes/objects.ts';
 import { listMembersWithoutPod } from '../kubernetes/stateful-set.ts';
 import { findRedundancyToRestore } from './data-plan.ts';
@@ -353,7 +358,10 @@ export function createRolloutClusterClient(
       if (conflict !== null) return { reason: conflict, isByBudget: false };
       const { args, body, permission } = buildRemovalRequest(pod, state.namespace, ignoresBudget);
       const input = JSON.stringify(body);
-      const result = await kubectl.run(args, { ...DEFAULT_KUBECTL_LIMITS, input });
+      const limits = { ...DEFAULT_KUBECTL_LIMITS, input };
+      const result = await (ignoresBudget
+        ? deleteWithoutPrompt(kubectl, args, limits)
+        : kubectl.run(args, limits));
       if (result.kind === 'ok') return null;
       const reason = `cannot evict ${pod.name}: ${result.reason}`;
       if (result.why !== 'forbidden')

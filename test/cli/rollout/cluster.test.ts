@@ -15,8 +15,8 @@ import {
 
 const loadHealthyCluster = () => loadCapturedCluster('none-basic', 'healthy', 'healthy');
 
-/** Connects to a fake cluster that records evictions, and optionally rejects them with an error. */
-async function connect(fake: FakeCluster, evictionError = '') {
+/** Connects to a fake cluster that records evictions and deletions, and optionally rejects them with an error. */
+async function connect(fake: FakeCluster, findError = (_args: readonly string[]) => '') {
   const dependencies = createFakeDependencies(fake, [], []);
   const evictions: (readonly string[])[] = [];
   const patches: (readonly string[])[] = [];
@@ -25,9 +25,10 @@ async function connect(fake: FakeCluster, evictionError = '') {
       patches.push(args);
       return Promise.resolve({ kind: 'ok', out: Buffer.alloc(0) });
     }
-    if (args[0] !== 'create') return dependencies.kubectl.run(args, limits);
+    if (args[0] !== 'create' && args[0] !== 'delete') return dependencies.kubectl.run(args, limits);
     evictions.push(args);
     const out = Buffer.alloc(0);
+    const evictionError = findError(args);
     return Promise.resolve(
       evictionError === '' ? { kind: 'ok', out } : parseKubectlError(evictionError, 1, out),
     );
@@ -84,6 +85,37 @@ test('a pod is evicted only if the pods have not changed since they were checked
   ]);
 });
 
+const DELETION = ['delete', '--raw', '/api/v1/namespaces/zk/pods/zookeeper-0', '-f', '-'];
+
+for (const [kubectl, findError] of [
+  [
+    'whose preferences make deletions interactive',
+    (hasFlag: boolean) => (hasFlag ? '' : 'error: --interactive can not be used with --raw'),
+  ],
+  [
+    'that lacks the flag --interactive',
+    (hasFlag: boolean) =>
+      hasFlag ? "error: unknown flag: --interactive\nSee 'kubectl delete --help' for usage." : '',
+  ],
+] as const) {
+  test(`a pod is deleted with a kubectl ${kubectl}`, async () => {
+    const { cluster, state, first, evictions } = await connect(loadHealthyCluster(), (args) =>
+      findError(args.includes('--interactive=false')),
+    );
+    assert.equal(await cluster.evict(first, state, true), null);
+    assert.deepEqual(evictions.at(-1)?.slice(0, DELETION.length), DELETION);
+  });
+}
+
+test('a deletion that the API server rejects is not repeated', async () => {
+  const { cluster, state, first, evictions } = await connect(
+    loadHealthyCluster(),
+    () => 'Error from server (Conflict): the UID in the precondition does not match',
+  );
+  assert.notEqual(await cluster.evict(first, state, true), null);
+  assert.equal(evictions.length, 1);
+});
+
 test('every patch uses the field manager whose fields Flux keeps', async () => {
   const { cluster, state, first, patches } = await connect(loadHealthyCluster());
   await cluster.markRestart({ ...state, isOnDelete: true });
@@ -98,7 +130,7 @@ test('every patch uses the field manager whose fields Flux keeps', async () => {
 test('a missing RBAC permission for evictions is a usage error', async () => {
   const { cluster, state, first } = await connect(
     loadHealthyCluster(),
-    'Error from server (Forbidden): pods "zookeeper-0" is forbidden',
+    () => 'Error from server (Forbidden): pods "zookeeper-0" is forbidden',
   );
   await assert.rejects(cluster.evict(first, state), UsageError);
 });
