@@ -4,8 +4,7 @@ import { loadavg } from 'node:os';
 import { formatSeconds } from '../harness/case.ts';
 import { waitForReports } from '../harness/ensemble.ts';
 import { listEvictedPods } from '../harness/evictions.ts';
-import { IMAGES } from '../harness/images.ts';
-import { GUIDE } from '../harness/install-guide.ts';
+import { defineGuideOptions, GUIDE } from '../harness/install-guide.ts';
 import { readCommandBlocks } from '../harness/manual.ts';
 import { type CommandResult, runRollout } from '../harness/rollout-fixture.ts';
 import type { Shell } from '../harness/shell.ts';
@@ -127,13 +126,10 @@ function runInject(
     'Install into plain files or kustomize',
   );
   const command = { before, after }[position] ?? assert.fail('the guide lacks an inject command');
-  return shell.run(
-    command
-      .replace('zookeeper', NAME)
-      .replace(' --pod-login', '')
-      .replace(/(?<=--image )\S+/, [IMAGES.probe, ...login].join(' '))
-      .replace(/ &&$/, ''),
-  );
+  const options = defineGuideOptions()
+    .replace('zookeeper', NAME)
+    .replace('--pod-login', login.join(' '));
+  return shell.run(`${options}\n${command.replace(/ &&$/, '')}`);
 }
 
 /** Injects the sidecar and runs `rollout`, which must lose no write whether or not it finishes. */

@@ -32,7 +32,10 @@ export async function openGuide(namespace: string): Promise<GuideReader> {
   const run = async (commands: string): Promise<string> => {
     // The reader starts without Helm plugins, and confirms the plan of `rollout`.
     const setup = 'cd app\nunset HELM_PLUGINS\nexport HELM_DATA_HOME=$HOME/helm-data';
-    const { code, output } = await shell.attempt(`${setup}\n${commands}`, 'y\n');
+    const { code, output } = await shell.attempt(
+      `${setup}\n${defineGuideOptions()}\n${commands}`,
+      'y\n',
+    );
     assert.equal(code, 0, `${commands}\n${output}`);
     return output;
   };
@@ -60,8 +63,13 @@ export async function expectNoSidecar(user: GuideReader): Promise<void> {
   );
 }
 
+/** Returns the guide's definition of the variables that its commands use, with the test's image. */
+export function defineGuideOptions(): string {
+  return fillPlaceholders(readCodeBlocks(GUIDE, 'Define the options', 'sh').join('\n'));
+}
+
 function fillPlaceholders(commands: string): string {
-  return commands.replaceAll('RELEASE', RELEASE).replace(/(?<=--image[= ])\S+/g, IMAGES.probe);
+  return commands.replaceAll('RELEASE', RELEASE).replace(/(?<=--image[= ])[^\s)]+/g, IMAGES.probe);
 }
 
 function useTestImage(kustomization: string): string {

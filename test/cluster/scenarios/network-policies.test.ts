@@ -15,8 +15,12 @@ import { registerCleanup } from '../harness/cleanup.ts';
 import { diagnose, HEALTHY, START_MS, waitForFirstLine, ZOOKEEPER } from '../harness/diagnosing.ts';
 import { getPod } from '../harness/ensemble.ts';
 import { startFaultInjector } from '../harness/fault-injector.ts';
-import { IMAGES } from '../harness/images.ts';
-import { GUIDE, type GuideReader, openGuide } from '../harness/install-guide.ts';
+import {
+  defineGuideOptions,
+  GUIDE,
+  type GuideReader,
+  openGuide,
+} from '../harness/install-guide.ts';
 import { kubectl, runKubectl } from '../harness/kubernetes.ts';
 import { readCodeBlocks } from '../harness/manual.ts';
 import { makeNamespace } from '../harness/namespace.ts';
@@ -48,7 +52,8 @@ let user: GuideReader;
 
 async function applyAdmissionPolicy(name: string): Promise<void> {
   const [command = ''] = readCodeBlocks(GUIDE, 'Install with a policy', 'sh').join().split('\n');
-  await user.run(command.replace('zookeeper', name).replace(/(?<=--image )\S+/, IMAGES.probe));
+  const options = defineGuideOptions().replace('zookeeper', name);
+  await user.run(`${options}\n${command.replace(/ &&$/, '')}`);
 }
 
 function listPolicies(): Promise<string> {
