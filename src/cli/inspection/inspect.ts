@@ -14,6 +14,7 @@ import { fetchSidecarPolicy } from './collect/admitted-sidecar.ts';
 import { deriveChangeHistory, fetchChangeHistory } from './collect/changes.ts';
 import {
   checkNetworkPolicies,
+  createPolicyCheckMemory,
   fetchNetworkPolicies,
   type ListedNetworkPolicies,
   type ObservedMember,
@@ -23,7 +24,7 @@ import {
   collectEnsembleData,
   type DataCollectionOptions,
 } from './collect/collect.ts';
-import type { CollectedEnsembleData } from './collect/collection.ts';
+import type { CollectedEnsembleData, NetworkPolicyCheck } from './collect/collection.ts';
 import { resolveProfile } from './collect/detect-profile.ts';
 import { collectOrReportGap } from './collect/gaps.ts';
 import { type KubeletRequests, trackKubeletRequests } from './collect/kubelet-requests.ts';
@@ -33,6 +34,7 @@ import {
   fetchEnsembleKubernetesObjects,
 } from './collect/locate.ts';
 import type { GivenLogin } from './collect/login-advice.ts';
+import { usesHostNames } from './collect/member-hosts.ts';
 import { fetchMeshResources } from './collect/mesh-resources.ts';
 import type { DataCollectionDependencies } from './collect/read-pod.ts';
 import { parseCollectedData } from './decode.ts';
@@ -93,24 +95,23 @@ async function collectAndAnalyze(
   const inspection = analyze(applyDetectionOverrides(collected, overrides));
   const explained = await addExplanations(inspection, policies, request, kubelets, dependencies);
   const gaps = [...explained.gaps];
-  // In ambient mode, a NetworkPolicy sees only the tunnel's port, which `fetchMeshResources` has checked.
-  const networkPolicies = explained.meshResources?.isAmbient
-    ? null
-    : await collectOrReportGap(
-        (message) => gaps.push(message),
-        'the NetworkPolicies',
-        { listError: 'an internal error occurred in quorum-probe' },
-        () =>
-          checkNetworkPolicies(policies, {
-            located,
-            profile: inspection.parsed.settings.profile,
-            peerPorts: listPeerPortsInUse(inspection.parsed),
-            members: listObservedMembers(inspection),
-            kubelets,
-            passedTests: request.passedTests ?? new Map(),
-            nowMs: dependencies.clock(),
-          }),
-      );
+  const networkPolicies = await collectOrReportGap<NetworkPolicyCheck | null>(
+    (message) => gaps.push(message),
+    'the NetworkPolicies',
+    { listError: 'an internal error occurred in quorum-probe' },
+    () =>
+      checkNetworkPolicies(policies, {
+        located,
+        profile: inspection.parsed.settings.profile,
+        peerPorts: listPeerPortsInUse(inspection.parsed),
+        members: listObservedMembers(inspection),
+        kubelets,
+        mesh: explained.meshResources?.isAmbient ? 'istio-ambient' : inspection.diagnosis.mesh,
+        usesHostNames: usesHostNames(located, collected),
+        memory: request.policyMemory ?? createPolicyCheckMemory(),
+        nowMs: dependencies.clock(),
+      }),
+  );
   if (networkPolicies !== null) return analyze({ ...explained, networkPolicies, gaps });
   return explained === inspection.collection ? inspection : analyze(explained);
 }

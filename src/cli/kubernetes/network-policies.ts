@@ -52,6 +52,8 @@ export const RULE_FIELDS = { Ingress: 'ingress', Egress: 'egress' } as const;
 
 export const NAMESPACE_NAME_LABEL = 'kubernetes.io/metadata.name';
 
+const DNS_PORT = 53;
+
 type Labels = Readonly<Record<string, unknown>>;
 
 /** A pod, or the pods of a template. An optional field is missing if its value is unknown. */
@@ -123,6 +125,38 @@ export function evaluateAnyIngress(
   );
 }
 
+/**
+ * Decides whether a pod may send DNS queries. The address of the resolver is unknown, but it is outside the
+ * pod's namespace, which is all that a peer with only a `podSelector` can mean.
+ */
+export function evaluateDnsEgress(
+  policies: readonly NetworkPolicy[],
+  pod: PodObject,
+): NetworkPolicyVerdict {
+  return evaluateNetworkPolicies(policies, describePod(pod), 'Egress', (rule) =>
+    matchAll([
+      // CoreDNS declares its UDP port under this name.
+      allowsPort(rule, DNS_PORT, 'dns', 'UDP'),
+      matchIfListed(rule.to, ({ namespaceSelector, ipBlock }) =>
+        namespaceSelector || ipBlock ? null : false,
+      ),
+    ]),
+  );
+}
+
+/** Lists the policies that restrict a pod's traffic in any of the directions. */
+export function listIsolatingPolicies(
+  policies: readonly NetworkPolicy[],
+  pod: PodObject,
+  directions: readonly Direction[] = DIRECTIONS,
+): NetworkPolicy[] {
+  return policies.filter(
+    (policy) =>
+      selectsEndpoint(policy, describePod(pod)) &&
+      directions.some((direction) => isolates(policy, direction)),
+  );
+}
+
 function describePod({ metadata, status }: PodObject): PolicyEndpoint {
   return { labels: metadata.labels ?? {}, namespace: metadata.namespace, address: status.podIP };
 }
@@ -141,10 +175,15 @@ function isolates({ spec }: NetworkPolicy, direction: Direction): boolean {
 }
 
 /** `name` is the name under which the receiving container declares the port. */
-export function allowsPort({ ports }: NetworkPolicyRule, wanted: number, name?: string): boolean {
+export function allowsPort(
+  { ports }: NetworkPolicyRule,
+  wanted: number,
+  name?: string,
+  wantedProtocol = 'TCP',
+): boolean {
   if (!ports?.length) return true;
   return ports.some(({ protocol, port, endPort }) => {
-    if ((protocol ?? 'TCP') !== 'TCP') return false;
+    if ((protocol ?? 'TCP') !== wantedProtocol) return false;
     if (typeof port === 'number') return port <= wanted && wanted <= (endPort ?? port);
     return !port || port === name;
   });

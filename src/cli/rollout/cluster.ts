@@ -4,7 +4,7 @@
  */
 
 import { UsageError } from '../../config/usage-error.ts';
-import type { PassedConnectionTests } from '../inspection/collect/closed-ports.ts';
+import { createPolicyCheckMemory } from '../inspection/collect/closed-ports.ts';
 import { collectOrReportGap } from '../inspection/collect/gaps.ts';
 import { fetchEnsembleKubernetesObjects } from '../inspection/collect/locate.ts';
 import { readPodEvents } from '../inspection/collect/pod-events.ts';
@@ -117,7 +117,7 @@ export function createRolloutClusterClient(
   const { name, overrides, debugImage, acceptedRisks, mayStop } = settings;
   const { kubectl, clock, wallClock } = dependencies;
   const target = { kind: 'statefulset', name } as const;
-  const passedTests: PassedConnectionTests = new Map();
+  const policyMemory = createPolicyCheckMemory();
   let memory = EMPTY_ROLLOUT_MEMORY;
   let budgets: Promise<BudgetSnapshot | null> | undefined;
   /** This rollout's latest record. It is kept here too, because the permission to patch is optional. */
@@ -251,7 +251,7 @@ export function createRolloutClusterClient(
   return {
     async readState() {
       // A single answer can afford the logs and events, which a rollout would read every few seconds.
-      const request = { target, overrides, debugImage, explain: mayStop !== null, passedTests };
+      const request = { target, overrides, debugImage, explain: mayStop !== null, policyMemory };
       const inspection = await inspectEnsemble(request, dependencies);
       const { located } = inspection;
       lastInspection = inspection;

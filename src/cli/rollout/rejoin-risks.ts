@@ -8,15 +8,12 @@ import type { RolloutRisk } from '../../problems/rollout-risks.ts';
 import { readDeclaredVoters } from '../../profiles/from-settings.ts';
 import { isWarningOrCritical } from '../inspection/analyze/ranking.ts';
 import type { DiagnosedProblem } from '../inspection/analyze/schema.ts';
+import { mentionsHeadlessService } from '../inspection/collect/member-hosts.ts';
 import type { EnsembleInspectionResult } from '../inspection/inspect.ts';
 import { isUnchangedSince } from '../kubernetes/last-change.ts';
 import { hasIstioProxy } from '../kubernetes/mesh-redirection.ts';
 import type { PodObject } from '../kubernetes/objects.ts';
-import {
-  isQuorumProbeContainer,
-  listConfigMapNames,
-  summarizeContainer,
-} from '../kubernetes/pods.ts';
+import { listConfigMapNames, summarizeContainer } from '../kubernetes/pods.ts';
 import { readServerSettings } from '../kubernetes/server-settings.ts';
 import { isPodOutdated } from '../kubernetes/stateful-set.ts';
 
@@ -41,7 +38,7 @@ const RULES: ReadonlyMap<string, Rule> = new Map<string, Rule>([
     'policy-blocks-peers',
     { risk: 'policy-blocks-peers', isCertain: isConfirmed, mayBeRepaired: opensPeerPorts },
   ],
-  ['policy-blocks-clients', { risk: 'policy-blocks-clients', isCertain: isConfirmed }],
+  ['policy-blocks-clients', { risk: 'policy-blocks-clients', isCertain: keepsClientsOut }],
   ['policy-denies-peers', { risk: 'policy-denies-peers', isCertain: isConfirmed }],
   [
     'policy-blocks-tunnel',
@@ -75,6 +72,12 @@ function isConfirmed(_: EnsembleInspectionResult, { certainty }: DiagnosedProble
 /** A server that starts without reaching any peer can found a second cluster, so even a failed member should stay. */
 function opensPeerPorts({ collection }: EnsembleInspectionResult): boolean {
   return collection.networkPolicies?.peers?.isRepairedByUpdate === true;
+}
+
+/** If the current template opens the client ports again, the rollout is the repair. */
+function keepsClientsOut(inspection: EnsembleInspectionResult, cause: DiagnosedProblem): boolean {
+  const isRepair = inspection.collection.networkPolicies?.clients?.isRepairedByUpdate === true;
+  return isConfirmed(inspection, cause) && !isRepair;
 }
 
 /** If the newest pod has got a proxy from the current template, replacing the older ones is the remedy. */
@@ -112,9 +115,9 @@ function listHostsInUse({ collection }: EnsembleInspectionResult): string[] {
     .flatMap(({ hosts }) => hosts);
 }
 
-/** The members can know each other by their addresses, or by a Service for each of them. */
+/** The members can know each other by their addresses, or by a Service for each of them. An unknown member list proves nothing. */
 function needsHeadlessService(inspection: EnsembleInspectionResult): boolean {
-  const { set, names, pods, configMaps } = inspection.located;
+  const { set, names } = inspection.located;
   const serviceName = set?.spec.serviceName;
   const isPodName = (host: string): boolean => {
     const [name = '', service] = host.split('.');
@@ -122,16 +125,8 @@ function needsHeadlessService(inspection: EnsembleInspectionResult): boolean {
   };
   const configured = listNextHosts(inspection);
   if (configured.length > 0) return configured.some(isPodName);
-  const inUse = listHostsInUse(inspection);
-  // A server that reports addresses may still have got them from a seed list or a start script.
-  const isMentioned = readServerSettings(
-    pods.flatMap(({ spec }) => spec.containers.filter((one) => !isQuorumProbeContainer(one))),
-    configMaps,
-    configMaps,
-  )
-    .flat()
-    .some(({ value }) => value.split(/[\s,.:="']+/).some((label) => label === serviceName));
-  return inUse.length === 0 || inUse.some(isPodName) || isMentioned;
+  // A server that reports addresses, or no members at all, may still start with names from a seed list or a script.
+  return listHostsInUse(inspection).some(isPodName) || mentionsHeadlessService(inspection.located);
 }
 
 /**

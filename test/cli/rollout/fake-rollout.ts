@@ -35,6 +35,8 @@ export interface FakeMember extends RecordedPod {
   readonly qosClass?: string;
   readonly creationTimestamp?: string;
   readonly annotations?: Readonly<Record<string, string>>;
+  /** Further labels of the pod. */
+  readonly labels?: Readonly<Record<string, string>>;
   /** Replaces the status of a running pod. */
   readonly status?: object;
   /** If true, the pod does not exist. */
@@ -164,13 +166,14 @@ const labeledObjectSchema = z.looseObject({
 
 function buildPod(
   name: string,
-  { address, spec, qosClass, creationTimestamp, annotations, status }: FakeMember,
+  { address, spec, qosClass, creationTimestamp, annotations, status, ...member }: FakeMember,
   age: string,
   revision = age,
 ): object {
   const { metadata, ...rest } = labeledObjectSchema.parse(pod(name, address, spec && { spec }));
   const labels = {
     ...metadata.labels,
+    ...member.labels,
     'controller-revision-hash': revision,
     [POD_NAME_LABEL]: name,
   };

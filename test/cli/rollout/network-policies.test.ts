@@ -14,7 +14,7 @@ import {
   withPod,
 } from '../inspection/fake-cluster.ts';
 import { admit, listPlainMembers, PLAIN, run } from './fake-admission.ts';
-import { buildCluster, type RolloutScenario, runRollout } from './fake-rollout.ts';
+import { buildCluster, type FakeMember, type RolloutScenario, runRollout } from './fake-rollout.ts';
 import { serveSentinels } from './handover/fake-sentinels.ts';
 
 type Connect = NonNullable<RecordedPod['connect']>;
@@ -197,4 +197,252 @@ test('an unenforced policy is not blamed for a member that a partition has cut o
   );
   const { causes } = await diagnoseAsJson(cluster);
   assert.equal(causes.find(({ code }) => code === PEERS)?.severity, 'info');
+});
+
+function editMembers(
+  scenario: RolloutScenario,
+  edit: (isReplaced: boolean, ordinal: number) => Partial<FakeMember>,
+): RolloutScenario {
+  return {
+    ...scenario,
+    listMembers: (replaced) =>
+      scenario
+        .listMembers(replaced)
+        .map((member, at) => ({ ...member, ...edit(replaced.includes(`zookeeper-${at}`), at) })),
+  };
+}
+
+function nameClientPort(name: string) {
+  return { containers: [{ ...SERVER, ports: [{ name, containerPort: 2181 }] }] };
+}
+
+/** The template gives the client port the name `next`, and the running pods call it `current`. */
+function renameClientPort(
+  scenario: RolloutScenario,
+  current: string,
+  next: string,
+): RolloutScenario {
+  return {
+    ...editMembers(scenario, (isReplaced) => ({
+      spec: nameClientPort(isReplaced ? next : current),
+    })),
+    setSpec: { template: { spec: nameClientPort(next) } },
+  };
+}
+
+const PEER_PORTS = allow(2888, 3888);
+const FROM_APPLICATION = createPolicy({
+  ingress: [
+    { from: [{ podSelector: { matchLabels: { app: 'web' } } }], ports: [{ port: 'client' }] },
+  ],
+});
+
+function allowClientsTo(matchLabels: object): object {
+  return createPolicy({ podSelector: { matchLabels }, ingress: [{ ports: [{ port: 2181 }] }] });
+}
+
+const RENAMED = renameClientPort(
+  isolate([PEER_PORTS, allow('client')], drop),
+  'client',
+  'tcp-client',
+);
+const LABEL_DROPPED = editMembers(
+  isolate([PEER_PORTS, allowClientsTo({ tier: 'open' })], drop),
+  (isReplaced) => (isReplaced ? {} : { labels: { tier: 'open' } }),
+);
+
+for (const [title, scenario] of [
+  ['a renamed port', RENAMED],
+  [
+    'a renamed port that only the application may reach',
+    renameClientPort(isolate([PEER_PORTS, FROM_APPLICATION], reject), 'client', 'tcp-client'),
+  ],
+  [
+    'a renamed port that no Service declares',
+    { ...RENAMED, objects: { ...RENAMED.objects, services: [createService({ ports: [] })] } },
+  ],
+  ['a label that the new pods lack', LABEL_DROPPED],
+] as const) {
+  test(`${title} stops the rollout after one pod, and a second run evicts no other`, async () => {
+    const { outcome, evicted, text } = await run(admit(PLAIN), scenario);
+    assert.deepEqual([outcome, evicted.length], [CLIENTS, 1], text);
+    assert.ok(text.includes(`port 2181 from any client on the replaced ${evicted[0]}`), text);
+    const { objects } = buildCluster(scenario, evicted);
+    const again = await run(admit(PLAIN), {
+      ...scenario,
+      listMembers: () => scenario.listMembers(evicted),
+      objects,
+    });
+    assert.deepEqual([again.outcome, again.evicted], [CLIENTS, []], again.text);
+  });
+}
+
+test('the plan warns about a renamed client port before the first eviction', async () => {
+  const { text } = await run(admit(PLAIN), RENAMED);
+  assert.match(
+    text,
+    /^Warning: .*port 2181.*current template.*\(policy-blocks-clients\).*Evicted/ms,
+  );
+});
+
+test('a restart stops at a pod that has lost a label, although the template is unchanged', async () => {
+  const rollingUpdate = { getUpdateRevision: () => 'old', annotations: {} };
+  const { outcome, evicted } = await runRollout({ ...LABEL_DROPPED, rollingUpdate }, ['--restart']);
+  assert.deepEqual([outcome, evicted.length], [CLIENTS, 1]);
+});
+
+for (const [title, scenario] of [
+  [
+    'only the application may reach the client port',
+    renameClientPort(isolate([PEER_PORTS, FROM_APPLICATION], drop), 'client', 'client'),
+  ],
+  [
+    'the policy allows a renamed port by its number',
+    renameClientPort(isolate([PEER_PORTS, allow(2181)], drop), 'client', 'tcp-client'),
+  ],
+  [
+    'nothing enforces the policy for a renamed port',
+    renameClientPort(isolate([PEER_PORTS, allow('client')], accept), 'client', 'tcp-client'),
+  ],
+  [
+    'the template restores the name that the policy allows',
+    renameClientPort(isolate([PEER_PORTS, allow('client')], drop), 'tcp-client', 'client'),
+  ],
+  [
+    'a controller labels the one member that clients may reach',
+    editMembers(isolate([PEER_PORTS, allowClientsTo({ role: 'leader' })], drop), (_, at) => ({
+      labels: { role: at === 1 ? 'leader' : 'follower' },
+    })),
+  ],
+] as const) {
+  test(`a rollout finishes if ${title}`, async () => {
+    const { outcome, evicted, text } = await run(admit(PLAIN), scenario);
+    assert.deepEqual([outcome, evicted.length], ['complete', 3], text);
+  });
+}
+
+test('a failed member stays behind closed peer ports, unless the current template opens them', async () => {
+  const { pods } = loadCapturedCluster('none-basic', 'follower-down-3s', 'follower-down-3s');
+  const replaceFailedMember = (policy: object) =>
+    run(
+      admit(PLAIN),
+      editMembers(isolate([policy], drop), (isReplaced, at) => ({
+        ...(!isReplaced && pods[`zookeeper-${at}`]),
+      })),
+      '--only=zookeeper-0',
+    );
+  const closed = await replaceFailedMember(allow(2181));
+  assert.deepEqual([closed.outcome, closed.evicted], [PEERS, []], closed.text);
+  const forOldPods = createPolicy({
+    podSelector: { matchLabels: { 'controller-revision-hash': 'old' } },
+  });
+  const repaired = await replaceFailedMember(forOldPods);
+  assert.deepEqual(repaired.evicted, ['zookeeper-0'], repaired.text);
+});
+
+const MEMBER_NAMES = [0, 1, 2].map(
+  (at) => `server.${at}=zookeeper-${at}.zookeeper-headless:2888:3888`,
+);
+const TO_MEMBERS = { to: [{ podSelector: {} }] };
+const TO_DNS = { to: [{ namespaceSelector: {} }], ports: [{ port: 53, protocol: 'UDP' }] };
+const [RESOLVED, UNRESOLVED, NO_GETENT] = [0, 2, 127];
+
+/** The policies admit all ingress, and only the given egress. */
+function restrictEgress(egress: object[], getentExitCode: number, servers = MEMBER_NAMES) {
+  const policy = createPolicy({ policyTypes: ['Egress'], egress });
+  const spec = {
+    containers: [{ ...SERVER, env: [{ name: 'ZOO_SERVERS', value: servers.join(' ') }] }],
+  };
+  return editMembers(isolate([policy], drop), () => ({ spec, getentExitCode }));
+}
+
+const MEMBER_ADDRESSES = listPlainMembers().map(
+  ({ address }, at) => `server.${at}=${address}:2888:3888`,
+);
+
+for (const [title, scenario, outcome, mention] of [
+  ['no rule allows DNS', restrictEgress([TO_MEMBERS], UNRESOLVED), PEERS, PEERS],
+  [
+    'a rule allows only TCP port 53',
+    restrictEgress([TO_MEMBERS, { ports: [{ port: 53 }] }], UNRESOLVED),
+    PEERS,
+    PEERS,
+  ],
+  [
+    'the rule for DNS misses the resolver',
+    restrictEgress([TO_MEMBERS, TO_DNS], UNRESOLVED),
+    PEERS,
+    PEERS,
+  ],
+  ['no lookup is possible', restrictEgress([TO_MEMBERS], NO_GETENT), 'complete', PEERS],
+  [
+    'the members use addresses',
+    restrictEgress([TO_MEMBERS], UNRESOLVED, MEMBER_ADDRESSES),
+    'complete',
+    PEERS,
+  ],
+  [
+    'the rule for DNS cannot be tested',
+    restrictEgress([TO_MEMBERS, TO_DNS], NO_GETENT),
+    'complete',
+    UNCHECKED,
+  ],
+  ['the rule for DNS works', restrictEgress([TO_MEMBERS, TO_DNS], RESOLVED), 'complete', null],
+  ['a policy of another kind allows DNS', restrictEgress([TO_MEMBERS], RESOLVED), 'complete', null],
+  [
+    'DNS is allowed to any address',
+    restrictEgress([TO_MEMBERS, { ports: TO_DNS.ports }], NO_GETENT),
+    'complete',
+    null,
+  ],
+] as const) {
+  test(`egress is isolated, and ${title}`, async () => {
+    const { causes, health } = await diagnoseAsJson(buildCluster(scenario));
+    const found = causes.filter(({ code }) => code.startsWith('polic'));
+    assert.deepEqual(
+      found.map(({ code }) => code),
+      mention === null ? [] : [mention],
+    );
+    for (const { remedy } of found) assert.match(remedy, /UDP and TCP port 53/);
+    assert.equal(health, outcome === 'complete' ? 'healthy' : 'not-healthy');
+    const result = await run(admit(PLAIN), scenario);
+    assert.deepEqual(
+      [result.outcome, result.evicted.length],
+      [outcome, outcome === 'complete' ? 3 : 0],
+    );
+  });
+}
+
+test('the remedy for closed peer ports includes DNS only if egress is isolated', async () => {
+  const readRemedy = async (scenario: RolloutScenario) => {
+    const { causes } = await diagnoseAsJson(buildCluster(scenario));
+    return causes
+      .filter(({ code }) => code === PEERS)
+      .map(({ remedy }) => remedy)
+      .join('\n');
+  };
+  assert.match(
+    await readRemedy(restrictEgress([], UNRESOLVED)),
+    /^[^\n]*2888, 3888.*UDP and TCP port 53.*were not checked\.$/,
+  );
+  assert.doesNotMatch(await readRemedy(isolate([allow(2181)], drop)), /DNS/);
+});
+
+for (const ports of [[2181, 2888, 3888], [4143]]) {
+  test(`behind Linkerd, a policy for the ports ${ports.join(', ')} is not checked`, async () => {
+    const scenario = isolate([allow(...ports)], drop, 'linkerd-proxy');
+    const { causes, health } = await diagnoseAsJson(buildCluster(scenario));
+    const found = causes.filter(({ code }) => code.startsWith('polic'));
+    assert.deepEqual([health, found.map(({ code }) => code)], ['healthy', [UNCHECKED]]);
+    assert.doesNotMatch(JSON.stringify(found), /\d{4}|peer ports/);
+    const { outcome, text } = await run(admit(PLAIN), scenario);
+    assert.equal(outcome, 'complete');
+    assert.match(text, /^Warning: some policies were not checked: .*linkerd-proxy/m);
+  });
+}
+
+test('behind Linkerd, a policy for other pods is not mentioned', async () => {
+  const policy = createPolicy({ podSelector: { matchLabels: { app: 'web' } } });
+  const { codes } = await diagnoseAsJson(buildCluster(isolate([policy], drop, 'linkerd-proxy')));
+  assert.ok(!codes.includes(UNCHECKED));
 });

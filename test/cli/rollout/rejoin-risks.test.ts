@@ -4,7 +4,8 @@ import { test } from 'node:test';
 import { POD_NAME_LABEL } from '../../../src/cli/kubernetes/stateful-set.ts';
 import { createService, diagnoseAsJson } from '../inspection/fake-cluster.ts';
 import { admit, listPlainMembers, PLAIN, run } from './fake-admission.ts';
-import { buildCluster, type RolloutScenario } from './fake-rollout.ts';
+import { buildCluster, type RolloutScenario, runRollout } from './fake-rollout.ts';
+import { SENTINEL_CONTAINER, serveSentinels } from './handover/fake-sentinels.ts';
 
 const MAY_STOP = '--may-stop=zookeeper-1';
 const STARTED = '2026-06-01T00:00:00Z';
@@ -288,3 +289,28 @@ test('a Parallel StatefulSet is unhealthy only if the probe of its sidecar can d
     assert.equal((await diagnoseAsJson({ ...cluster, raw })).exitCode, expected);
   }
 });
+
+test('a missing Service only warns if the member list is unknown', () =>
+  assertOnlyWarns('service-missing', { objects: { services: [] } }));
+
+const SERVICE = 'zookeeper-headless';
+
+for (const [script, expected] of [
+  ['echo "sentinel monitor main 10.0.0.1 6379 2"', 'complete'],
+  [`MASTER_GROUP=${SERVICE} start --config ${SERVICE}.conf`, 'complete'],
+  [`# formerly zookeeper-0.${SERVICE}\nstart`, 'complete'],
+  [`echo "sentinel monitor main zookeeper-0.${SERVICE} 6379 2"`, 'rejoin-at-risk'],
+  [`start --replica-announce-ip $HOSTNAME.${SERVICE}`, 'rejoin-at-risk'],
+  [`redis-cli -h ${SERVICE}.zk.svc ping`, 'rejoin-at-risk'],
+  [`SEED_HOSTS=${SERVICE}:26379 start`, 'rejoin-at-risk'],
+] as const) {
+  test(`Sentinels without a headless Service start with ${JSON.stringify(script)}`, async (t) => {
+    const spec = { containers: [{ ...SENTINEL_CONTAINER, command: ['sh', '-c', script] }] };
+    const members = (await serveSentinels(t)).createMembers().map((one) => ({ ...one, spec }));
+    const { outcome, evicted } = await runRollout(
+      { listMembers: () => members, objects: { services: [] } },
+      ['--only=zookeeper-1,zookeeper-2'],
+    );
+    assert.deepEqual([outcome, evicted.length], [expected, expected === 'complete' ? 2 : 0]);
+  });
+}

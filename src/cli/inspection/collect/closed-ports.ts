@@ -1,23 +1,37 @@
 /**
- * Finds the servers' ports that NetworkPolicies close outside Istio's ambient mode. A policy may not be
+ * Finds the ports that the members need and that NetworkPolicies close. A policy may not be
  * enforced, and open connections outlive one that is, so only a new connection shows its effect.
  */
+import type { MeshKind } from '../../../model/link.ts';
 import { isPeerPort, type Profile } from '../../../model/profile.ts';
+import { ADMIN_PORT_BY_MESH_CONTAINER } from '../../../profiles/detect.ts';
 import { sanitizeLine } from '../../../util/terminal.ts';
 import { getObjects, type Kubectl, type KubectlGetFailure } from '../../kubernetes/kubectl.ts';
+import { hasIstioProxy } from '../../kubernetes/mesh-redirection.ts';
 import {
+  DIRECTIONS,
+  type Direction,
   evaluateAnyIngress,
   evaluateConnection,
+  listIsolatingPolicies,
   NETWORK_POLICY_RESOURCE,
   type NetworkPolicy,
   parseNetworkPolicies,
 } from '../../kubernetes/network-policies.ts';
 import type { PodObject } from '../../kubernetes/objects.ts';
+import { listLongRunningContainers } from '../../kubernetes/pods.ts';
 import type { PodConnection, PolicyVerdict } from '../../kubernetes/policy-match.ts';
 import { listPodPairs, predictReplacements } from '../../kubernetes/replacements.ts';
 import { listNames } from './ambient-policies.ts';
+import {
+  type ClientListener,
+  findClosedClientPorts,
+  type OpenClientPorts,
+  rememberOpenPorts,
+} from './client-ports.ts';
 import type { ClosedPorts, NetworkPolicyCheck } from './collection.ts';
 import { type ConnectionResult, type ConnectionSource, testConnection } from './connection-test.ts';
+import { checkDnsEgress } from './dns-egress.ts';
 import type { KubeletRequests } from './kubelet-requests.ts';
 import type { EnsembleKubernetesObjects } from './locate.ts';
 
@@ -28,8 +42,16 @@ export interface ObservedMember extends ConnectionSource {
   readonly listeningPorts: readonly number[];
 }
 
-/** The times at which test connections have worked. The servers log each test, so a waiting rollout reuses them. */
-export type PassedConnectionTests = Map<string, number>;
+/** What the inspections of one rollout share. */
+export interface PolicyCheckMemory {
+  /** The times at which test connections have worked. The servers log each test, so a waiting rollout reuses them. */
+  readonly passedTests: Map<string, number>;
+  readonly openClientPorts: OpenClientPorts;
+}
+
+export function createPolicyCheckMemory(): PolicyCheckMemory {
+  return { passedTests: new Map(), openClientPorts: new Map() };
+}
 
 interface PortCheckInput {
   readonly located: EnsembleKubernetesObjects;
@@ -37,7 +59,9 @@ interface PortCheckInput {
   readonly peerPorts: readonly number[];
   readonly members: ReadonlyMap<string, ObservedMember>;
   readonly kubelets: KubeletRequests;
-  readonly passedTests: PassedConnectionTests;
+  readonly mesh: MeshKind;
+  readonly usesHostNames: boolean;
+  readonly memory: PolicyCheckMemory;
   readonly nowMs: number;
 }
 
@@ -66,12 +90,43 @@ export async function checkNetworkPolicies(
   { objects, failure }: ListedNetworkPolicies,
   input: PortCheckInput,
 ): Promise<NetworkPolicyCheck | null> {
-  if (failure !== null && failure.why !== 'no-such-kind') return { listError: failure.reason };
+  // In ambient mode, a NetworkPolicy sees only the tunnel's port. `fetchMeshResources` has checked that
+  // port, and has reported any failure of the list.
+  const isAmbient = input.mesh === 'istio-ambient';
+  if (failure !== null && failure.why !== 'no-such-kind')
+    return isAmbient ? null : { listError: failure.reason };
   const policies = parseNetworkPolicies(objects);
-  if (policies.length === 0) return null;
   const check = { ...input, policies };
-  const [peers, clients] = await Promise.all([checkPeerPorts(check), checkClientPorts(check)]);
-  return peers || clients ? { ...(peers && { peers }), ...(clients && { clients }) } : null;
+  const { pods, set } = input.located;
+  const mixed = [...pods, ...predictReplacements(pods, set, 'kept')];
+  const listIsolating = (...directions: Direction[]) =>
+    mixed.flatMap((pod) => listIsolatingPolicies(policies, pod, directions));
+  const proxy = findUnmodelledProxy(mixed, input.mesh);
+  if (proxy !== undefined) {
+    const isolating = listNames(listIsolating(...DIRECTIONS));
+    return isolating.length === 0 ? null : { behindProxy: { policies: isolating, proxy } };
+  }
+  const [peers, clients, dns] = await Promise.all([
+    isAmbient ? null : checkPeerPorts(check),
+    isAmbient ? null : checkClientPorts(check),
+    checkDnsEgress({ ...check, pods }),
+  ]);
+  if (!peers && !clients && !dns) return null;
+  return {
+    ...(peers && { peers: { ...peers, isolatesEgress: listIsolating('Egress').length > 0 } }),
+    ...(clients && { clients }),
+    ...(dns && { dns }),
+  };
+}
+
+/** Istio's sidecar proxy keeps the servers' ports. Another proxy may send all traffic to a port of its own. */
+function findUnmodelledProxy(pods: readonly PodObject[], mesh: MeshKind): string | undefined {
+  const container = pods
+    .flatMap(listLongRunningContainers)
+    .find(({ name }) => name !== 'istio-proxy' && ADMIN_PORT_BY_MESH_CONTAINER.has(name));
+  if (container !== undefined) return `the container ${container.name}`;
+  const isModelled = mesh === 'none' || mesh.startsWith('istio-') || pods.some(hasIstioProxy);
+  return isModelled ? undefined : `mesh ${mesh}`;
 }
 
 async function checkPeerPorts(check: PortCheck): Promise<ClosedPorts | null> {
@@ -86,12 +141,9 @@ async function checkPeerPorts(check: PortCheck): Promise<ClosedPorts | null> {
     return { ...tested, isRepairedByUpdate };
   }
   const mixed = [...new Set([...pods, ...predictReplacements(pods, set, 'kept')])];
-  const future = listDoubtfulPaths(mixed, check).filter(({ isAllowed }) => isAllowed === false);
-  return future.length === 0
-    ? null
-    : summarize(future, 'untested', [
-        'the policy affects only the pods that the current template will create',
-      ]);
+  return summarizeFuture(
+    listDoubtfulPaths(mixed, check).filter(({ isAllowed }) => isAllowed === false),
+  );
 }
 
 function listDoubtfulPaths(pods: readonly PodObject[], { policies, peerPorts }: PortCheck): Path[] {
@@ -103,22 +155,36 @@ function listDoubtfulPaths(pods: readonly PodObject[], { policies, peerPorts }: 
     .filter(({ isAllowed }) => isAllowed !== true);
 }
 
-/** A policy may close one of several client ports on purpose, such as the one without TLS, or keep clients from some members. */
 async function checkClientPorts(check: PortCheck): Promise<ClosedPorts | null> {
-  const { located, profile, peerPorts, policies } = check;
+  const { located, profile, peerPorts, policies, memory } = check;
+  const { pods, set } = located;
   const clientPorts = profile.ports
     .flatMap((spec) => (isPeerPort(spec) ? [] : spec.ports))
     .filter((port) => !peerPorts.includes(port));
-  const listeners = located.pods
+  const listeners = pods
     .flatMap((to) =>
       clientPorts.map((port) => ({ to, port, ...evaluateAnyIngress(policies, to, port) })),
     )
     .filter((listener) => isListening(listener, check));
-  if (listeners.length === 0 || listeners.some(({ isAllowed }) => isAllowed !== false)) return null;
-  return await testPaths(
-    listeners.flatMap((listener) => located.pods.map((from) => ({ ...listener, from }))),
-    check,
-  );
+  const openBefore = memory.openClientPorts;
+  const { current, future, ...update } = findClosedClientPorts({
+    policies,
+    pods,
+    set,
+    listeners,
+    openBefore,
+  });
+  rememberOpenPorts(openBefore, listeners);
+  const listPaths = (closed: readonly ClientListener[]): Path[] =>
+    closed.flatMap((listener) => pods.map((from) => ({ ...listener, from })));
+  return current.length > 0
+    ? { ...(await testPaths(listPaths(current), check)), ...update }
+    : summarizeFuture(listPaths(future));
+}
+
+function summarizeFuture(paths: readonly Path[]): ClosedPorts | null {
+  const reason = 'the policy affects only the pods that the current template will create';
+  return paths.length === 0 ? null : summarize(paths, 'untested', [reason]);
 }
 
 function isListening({ to, port }: Omit<PodConnection, 'from'>, { members }: PortCheck): boolean {
@@ -200,19 +266,19 @@ function prefer(paths: readonly Path[], isBetter: (path: Path) => boolean): read
 }
 
 async function testPath(path: Path, check: PortCheck): Promise<ConnectionResult> {
-  const { located, policies, members, kubelets, passedTests, nowMs } = check;
+  const { located, policies, members, kubelets, memory, nowMs } = check;
   const { from, to, port } = path;
   // The key changes with every replaced pod, so each eviction has a test of its own.
   const key = JSON.stringify([
     [from.metadata.name, to.metadata.name, port],
     [...located.pods, ...policies].map(({ metadata }) => [metadata.uid, metadata.generation]),
   ]);
-  const passedMs = passedTests.get(key);
+  const passedMs = memory.passedTests.get(key);
   if (passedMs !== undefined && nowMs - passedMs < PASSED_TEST_LIFETIME_MS)
     return { state: 'open' };
   const source = members.get(from.metadata.name) ?? { isMeshed: false, reader: null };
   const result = await testConnection(kubelets.getClient(from), path, source);
-  if (result.state === 'open') passedTests.set(key, nowMs);
+  if (result.state === 'open') memory.passedTests.set(key, nowMs);
   // Some network plugins reject a connection in the same way as a port without a listener.
   return result.state === 'refused' && !isListening(path, check)
     ? { state: 'untested', reason: `${to.metadata.name} does not listen on port ${port}` }

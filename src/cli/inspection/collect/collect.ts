@@ -6,7 +6,7 @@ import {
   ROLLING_UPDATE,
 } from '../../kubernetes/stateful-set.ts';
 import { type DetectionOverrides, type DiagnoseTarget, formatTarget } from '../request.ts';
-import type { PassedConnectionTests } from './closed-ports.ts';
+import type { PolicyCheckMemory } from './closed-ports.ts';
 import type { ClusterResources } from './cluster-resources.ts';
 import {
   type CollectedEnsembleData,
@@ -49,8 +49,8 @@ export interface DataCollectionOptions {
   readonly explain: boolean;
   /** If true, the explanation of a failure includes the changes to the pods and their ConfigMaps. */
   readonly findsChanges?: boolean;
-  /** Lets repeated inspections share their test connections. */
-  readonly passedTests?: PassedConnectionTests;
+  /** Lets repeated inspections share their test connections, and notice a port that a replacement has closed. */
+  readonly policyMemory?: PolicyCheckMemory;
 }
 
 /**

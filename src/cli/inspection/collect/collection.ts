@@ -341,11 +341,24 @@ const closedPorts = z.strictObject({
   details: printableLinesSchema,
   /** True if the policies allow the ports once all pods run the current template. */
   isRepairedByUpdate: z.boolean().optional(),
+  /** True if the ports are closed on replaced pods, and were open on the earlier ones. */
+  isCausedByUpdate: z.boolean().optional(),
+  /** True if a policy also restricts the members' egress. */
+  isolatesEgress: z.boolean().optional(),
 });
 export type ClosedPorts = Immutable<z.infer<typeof closedPorts>>;
 
+/** The members whose DNS queries no NetworkPolicy is known to allow. The test is a lookup. */
+const dnsEgress = closedPorts
+  .pick({ policies: true, pods: true, isCertain: true, test: true, details: true })
+  .extend({ usesHostNames: z.boolean() });
+export type DnsEgress = Immutable<z.infer<typeof dnsEgress>>;
+
 const networkPolicyCheck = z.strictObject({
   listError: printableTextSchema.optional(),
+  /** The policies that isolate members behind a mesh proxy whose ports are unknown. Nothing else was checked. */
+  behindProxy: z.strictObject({ policies: resourceNames, proxy: printableTextSchema }).optional(),
+  dns: dnsEgress.optional(),
   peers: closedPorts.optional(),
   clients: closedPorts.optional(),
 });

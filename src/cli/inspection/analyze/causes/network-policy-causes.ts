@@ -1,7 +1,8 @@
 /** Names the NetworkPolicies that close the servers' ports. Only a failed test connection confirms such a cause. */
 import { formatRemedy } from '../../../../problems/cause-remedies.ts';
+import { groupBy } from '../../../../util/pure/collections.ts';
 import { formatNameList } from '../../../../util/pure/lists.ts';
-import type { ClosedPorts } from '../../collect/collection.ts';
+import type { ClosedPorts, DnsEgress } from '../../collect/collection.ts';
 import { type AnalysisContext, createDiagnosedProblem } from '../evaluate-member.ts';
 import type { DiagnosedProblem } from '../schema.ts';
 
@@ -17,6 +18,12 @@ const SUBJECTS = {
   },
 } as const;
 
+const DNS_RULE = "the cluster's DNS (UDP and TCP port 53)";
+const OTHER_EGRESS =
+  "Other destinations that a starting pod may need, such as the API server or a mesh's control plane, were not checked.";
+const PROXY_REMEDY =
+  "Before you restart a member, look up in the mesh's documentation which connections its proxies need, and check that the NetworkPolicies allow them.";
+
 /** Returns the causes that a test connection has confirmed. */
 export function findBlockingPolicies(context: AnalysisContext): DiagnosedProblem[] {
   return describePolicies(context).filter(({ certainty }) => certainty === 'confirmed');
@@ -31,16 +38,40 @@ function describePolicies({
   networkPolicies = {},
   clientServices,
 }: AnalysisContext): DiagnosedProblem[] {
-  const { listError, peers, clients } = networkPolicies;
+  const { listError, behindProxy, peers, clients, dns } = networkPolicies;
   if (listError !== undefined)
     return [describeUnchecked(`the NetworkPolicies cannot be listed (${listError})`)];
+  if (behindProxy !== undefined) {
+    const reason = `the effect of ${formatPolicies(behindProxy)} depends on the ports of a mesh proxy that quorum-probe does not know (${behindProxy.proxy})`;
+    return [describeUnchecked(reason, PROXY_REMEDY)];
+  }
   // The test comes from a member. If something else admits the members, such as a policy of the network
-  // plugin's own kind, it may admit the clients too. Without a Service, the port may have no clients.
-  const speaksForClients = clientServices.length > 0 && peers?.test !== 'passed';
-  return [
+  // plugin's own kind, it may admit the clients too. Without a Service, the port may have no clients,
+  // unless a policy had opened it on the earlier pods.
+  const speaksForClients =
+    clients?.isCausedByUpdate === true || (clientServices.length > 0 && peers?.test !== 'passed');
+  const problems = [
     ...(peers ? [describeClosedPorts('policy-blocks-peers', peers, true)] : []),
+    ...(dns && dns.test !== 'passed' ? [describeClosedDns(dns)] : []),
     ...(clients ? [describeClosedPorts('policy-blocks-clients', clients, speaksForClients)] : []),
   ];
+  // The peer ports and DNS share their codes. The remedy for the peer ports includes DNS, so it wins a tie.
+  return [...groupBy(problems, ({ code }) => code).values()].flatMap((group) =>
+    group.toSorted((a, b) => rateEvidence(b) - rateEvidence(a)).slice(0, 1),
+  );
+}
+
+function rateEvidence({ certainty, severity }: DiagnosedProblem): number {
+  return Number(certainty === 'confirmed') + Number(severity !== 'info');
+}
+
+function formatPolicies({ policies }: Pick<ClosedPorts, 'policies'>): string {
+  return `${policies.length === 1 ? 'NetworkPolicy' : 'NetworkPolicies'} ${formatNameList(policies)}`;
+}
+
+function formatDenial(closed: Pick<ClosedPorts, 'policies' | 'isCertain'>): string {
+  const verb = closed.policies.length === 1 ? 'does' : 'do';
+  return `${formatPolicies(closed)} ${closed.isCertain ? verb : 'may'} not allow`;
 }
 
 function describeClosedPorts(
@@ -48,11 +79,9 @@ function describeClosedPorts(
   closed: ClosedPorts,
   isTestConclusive: boolean,
 ): DiagnosedProblem {
-  const { test, details, isCertain } = closed;
+  const { test, details, isCertain, isCausedByUpdate, isolatesEgress } = closed;
   const { scope, effect } = SUBJECTS[code];
-  const [kind, verb] =
-    closed.policies.length === 1 ? ['NetworkPolicy', 'does'] : ['NetworkPolicies', 'do'];
-  const policies = `${kind} ${formatNameList(closed.policies)}`;
+  const policies = formatPolicies(closed);
   const ports = `${closed.ports.length === 1 ? 'port' : 'ports'} ${closed.ports.join(', ')}`;
   const outcome = {
     failed: 'and a new connection failed',
@@ -63,8 +92,16 @@ function describeClosedPorts(
     return describeUnchecked(
       `the effect of ${policies} depends on an ipBlock or on namespace labels, ${outcome}`,
     );
-  const headline = `${policies} ${isCertain ? verb : 'may'} not allow ${ports} ${scope}, ${outcome}`;
+  const place = isCausedByUpdate ? ` on the replaced ${formatNameList(closed.pods)}` : '';
+  const headline = `${formatDenial(closed)} ${ports} ${scope}${place}, ${outcome}`;
   const isConfirmed: boolean = test === 'failed' && isTestConclusive;
+  const origin = isCausedByUpdate
+    ? "The policies allow this on the earlier pods, so the replaced pods have other port names or labels than the policies' rules expect."
+    : 'A NetworkPolicy closes every port of its pods that no policy allows.';
+  const remedy =
+    test === 'passed'
+      ? `Allow ${ports} before you rely on NetworkPolicies or change the network plugin.`
+      : formatRemedy(code, { PORTS: ports, POLICY: policies });
   return createDiagnosedProblem({
     code,
     ...(test === 'passed' && { severity: 'info' }),
@@ -76,15 +113,45 @@ function describeClosedPorts(
     cause:
       test === 'passed'
         ? 'The network plugin does not enforce the policy, or a policy of another kind allows the connection.'
-        : `A NetworkPolicy closes every port of its pods that no policy allows. ${effect}`,
-    remedy:
-      test === 'passed'
-        ? `Allow ${ports} before you rely on NetworkPolicies or change the network plugin.`
-        : formatRemedy(code, { PORTS: ports, POLICY: policies }),
+        : `${origin} ${effect}`,
+    remedy: isolatesEgress
+      ? `${remedy} The members' egress is isolated, so it must also allow ${DNS_RULE}. ${OTHER_EGRESS}`
+      : remedy,
   });
 }
 
-function describeUnchecked(reason: string): DiagnosedProblem {
+/** Members that know each other only by their addresses can rejoin without DNS. */
+function describeClosedDns(dns: DnsEgress): DiagnosedProblem {
+  const { test, details, isCertain, usesHostNames } = dns;
+  const policies = formatPolicies(dns);
+  const outcome =
+    test === 'failed'
+      ? 'and a lookup failed'
+      : `and no lookup was tested, because ${details.join('; ')}`;
+  if (!isCertain && test === 'untested') {
+    return describeUnchecked(
+      `whether DNS is allowed by ${policies} depends on the address or the labels of the cluster's DNS, ${outcome}`,
+      `Before you restart a member, check that the members' egress allows ${DNS_RULE}.`,
+    );
+  }
+  const headline = `${formatDenial(dns)} DNS queries (port 53) from the members, ${outcome}`;
+  const isConfirmed = test === 'failed' && usesHostNames;
+  return createDiagnosedProblem({
+    code: 'policy-blocks-peers',
+    certainty: isConfirmed ? 'confirmed' : 'suspected',
+    members: isConfirmed ? dns.pods : [],
+    headline,
+    summary: `${headline}.`,
+    evidence: [policies, ...(test === 'untested' ? [] : details)],
+    cause: `A NetworkPolicy that isolates egress makes no exception for DNS. Open connections keep working, but a restarted member cannot resolve ${usesHostNames ? "its peers' names" : 'any host name'}.`,
+    remedy: `${usesHostNames ? 'Restart no member yet. Allow' : 'Unless the members use only addresses, allow'} egress to ${DNS_RULE} in ${policies}. ${OTHER_EGRESS}`,
+  });
+}
+
+function describeUnchecked(
+  reason: string,
+  remedy = formatRemedy('policies-not-checked'),
+): DiagnosedProblem {
   return createDiagnosedProblem({
     code: 'policies-not-checked',
     certainty: 'suspected',
@@ -93,6 +160,6 @@ function describeUnchecked(reason: string): DiagnosedProblem {
     summary: `Some policies were not checked: ${reason}.`,
     evidence: [reason],
     cause: 'A policy can deny new connections while the open ones keep working.',
-    remedy: formatRemedy('policies-not-checked'),
+    remedy,
   });
 }
