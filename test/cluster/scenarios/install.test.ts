@@ -26,7 +26,8 @@ clusterCase('whole', "the guide's commands lead to an alert that fires and resol
     await user.follow('Add the sidecar with kustomize', RECIPES);
     await user.follow('Check the sidecar', RECIPES);
 
-    const [chart = '', fault = '', repair = ''] = readCodeBlocks(GUIDE, 'Get one alert', 'sh');
+    // The second block checks Alertmanager, which test/deploy/alertmanager-guide.test.ts covers.
+    const [chart = '', , fault = '', repair = ''] = readCodeBlocks(GUIDE, 'Get one alert', 'sh');
     // This Prometheus has no operator, so it loads the chart's ConfigMaps.
     const options = `--namespace ${monitoring} --set scrape.kind=ConfigMap,rules.kind=ConfigMap`;
     await user.run(chart.replace('--namespace monitoring', options));
