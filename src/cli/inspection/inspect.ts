@@ -105,6 +105,7 @@ async function collectAndAnalyze(
         profile: inspection.parsed.settings.profile,
         peerPorts: listPeerPortsInUse(inspection.parsed),
         members: listObservedMembers(inspection),
+        kubectl: dependencies.kubectl,
         kubelets,
         mesh: explained.meshResources?.isAmbient ? 'istio-ambient' : inspection.diagnosis.mesh,
         usesHostNames: usesHostNames(located, collected),

@@ -413,6 +413,22 @@ for (const [title, scenario, outcome, mention] of [
   });
 }
 
+test("a failed lookup is not blamed on a policy while the cluster's DNS is down", async () => {
+  const slice = {
+    kind: 'EndpointSlice',
+    metadata: { name: 'kube-dns', namespace: 'kube-system', labels: { 'k8s-app': 'kube-dns' } },
+    endpoints: [],
+  };
+  const cluster = buildCluster(restrictEgress([TO_MEMBERS, TO_DNS], UNRESOLVED));
+  const { causes } = await diagnoseAsJson(withObjects(cluster, { endpointslices: [slice] }));
+  const found = causes.filter(({ code }) => code.startsWith('polic'));
+  assert.deepEqual(
+    found.map(({ code }) => code),
+    [UNCHECKED],
+  );
+  assert.match(found[0]?.headline ?? '', /DNS has no ready pod/);
+});
+
 test('the remedy for closed peer ports includes DNS only if egress is isolated', async () => {
   const readRemedy = async (scenario: RolloutScenario) => {
     const { causes } = await diagnoseAsJson(buildCluster(scenario));

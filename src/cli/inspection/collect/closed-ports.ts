@@ -58,6 +58,7 @@ interface PortCheckInput {
   readonly profile: Profile;
   readonly peerPorts: readonly number[];
   readonly members: ReadonlyMap<string, ObservedMember>;
+  readonly kubectl: Kubectl;
   readonly kubelets: KubeletRequests;
   readonly mesh: MeshKind;
   readonly usesHostNames: boolean;

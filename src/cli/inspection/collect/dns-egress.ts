@@ -1,6 +1,7 @@
 /** Checks whether members whose egress is isolated can still reach DNS, for which Kubernetes makes no exception. */
 import { ADMIN_PORT_BY_MESH_CONTAINER } from '../../../profiles/detect.ts';
 import { sanitizeLine } from '../../../util/terminal.ts';
+import type { Kubectl } from '../../kubernetes/kubectl.ts';
 import { evaluateDnsEgress, type NetworkPolicy } from '../../kubernetes/network-policies.ts';
 import type { PodObject } from '../../kubernetes/objects.ts';
 import { listLongRunningContainers } from '../../kubernetes/pods.ts';
@@ -8,7 +9,12 @@ import { listNames } from './ambient-policies.ts';
 import type { DnsEgress } from './collection.ts';
 import type { KubeletRequests } from './kubelet-requests.ts';
 import { isPodRunning } from './read-pod.ts';
-import { describeOwnDnsSettings, lookUpInContainer, type ResolverState } from './resolver.ts';
+import {
+  checkClusterDns,
+  describeOwnDnsSettings,
+  lookUpInContainer,
+  type ResolverState,
+} from './resolver.ts';
 
 /** This name exists in every cluster, so a failed lookup cannot mean that a member has no record. */
 const TEST_NAME = 'kubernetes.default.svc';
@@ -16,6 +22,7 @@ const TEST_NAME = 'kubernetes.default.svc';
 interface DnsCheck {
   readonly policies: readonly NetworkPolicy[];
   readonly pods: readonly PodObject[];
+  readonly kubectl: Kubectl;
   readonly kubelets: KubeletRequests;
   readonly usesHostNames: boolean;
 }
@@ -33,10 +40,7 @@ export async function checkDnsEgress(check: DnsCheck): Promise<DnsEgress | null>
     .map(({ pod }) => pod)
     .filter((pod) => isPodRunning(pod) && describeOwnDnsSettings(pod) === null)
     .sort((a, b) => readCreatedAt(b).localeCompare(readCreatedAt(a)));
-  const { test, detail } =
-    tested === undefined
-      ? ({ test: 'untested', detail: "no running member uses the cluster's DNS" } as const)
-      : describeLookup(tested, await lookUpInPod(tested, check.kubelets));
+  const { test, detail } = await testLookup(tested, check);
   if (test === 'passed' && closed.length === 0) return null;
   return {
     policies: listNames(affected.flatMap(({ policies }) => policies)),
@@ -50,6 +54,23 @@ export async function checkDnsEgress(check: DnsCheck): Promise<DnsEgress | null>
 
 function readCreatedAt({ metadata }: PodObject): string {
   return metadata.creationTimestamp ?? '';
+}
+
+async function testLookup(
+  pod: PodObject | undefined,
+  { kubectl, kubelets }: DnsCheck,
+): Promise<{ readonly test: DnsEgress['test']; readonly detail: string }> {
+  if (pod === undefined)
+    return { test: 'untested', detail: "no running member uses the cluster's DNS" };
+  const { name } = pod.metadata;
+  const lookup = await lookUpInPod(pod, kubelets);
+  if (lookup === 'resolved')
+    return { test: 'passed', detail: `a lookup of ${TEST_NAME} in ${name} worked` };
+  if (lookup === 'unknown')
+    return { test: 'untested', detail: `no container of ${name} can run getent` };
+  return (await checkClusterDns(kubectl)) === false
+    ? { test: 'untested', detail: "the cluster's DNS has no ready pod" }
+    : { test: 'failed', detail: `two lookups of ${TEST_NAME} in ${name} failed` };
 }
 
 async function lookUpInPod(
@@ -68,13 +89,4 @@ async function lookUpInPod(
     if (result !== 'unknown') return result === 'failed' ? await lookUp() : result;
   }
   return 'unknown';
-}
-
-function describeLookup({ metadata: { name } }: PodObject, lookup: ResolverState['lookup']) {
-  const outcomes = {
-    resolved: { test: 'passed', detail: `a lookup of ${TEST_NAME} in ${name} worked` },
-    failed: { test: 'failed', detail: `two lookups of ${TEST_NAME} in ${name} failed` },
-    unknown: { test: 'untested', detail: `no container of ${name} can run getent` },
-  } as const;
-  return outcomes[lookup];
 }
