@@ -457,8 +457,19 @@ for (const ports of [[2181, 2888, 3888], [4143]]) {
   });
 }
 
+async function listPolicyCodes(scenario: RolloutScenario, ...args: string[]): Promise<string[]> {
+  const { causes } = await diagnoseAsJson(buildCluster(scenario), args);
+  return causes.map(({ code }) => code).filter((code) => code.startsWith('polic'));
+}
+
 test('behind Linkerd, a policy for other pods is not mentioned', async () => {
   const policy = createPolicy({ podSelector: { matchLabels: { app: 'web' } } });
-  const { codes } = await diagnoseAsJson(buildCluster(isolate([policy], drop, 'linkerd-proxy')));
-  assert.ok(!codes.includes(UNCHECKED));
+  assert.deepEqual(await listPolicyCodes(isolate([policy], drop, 'linkerd-proxy')), []);
+});
+
+test('unreadable sockets are no sign of a mesh proxy, but --mesh is', async () => {
+  const scenario = isolate([allow(2181)], drop);
+  const unread = editMembers(scenario, () => ({ exec: 'Error from server (Forbidden): exec' }));
+  assert.deepEqual(await listPolicyCodes(unread), [PEERS]);
+  assert.deepEqual(await listPolicyCodes(scenario, '--mesh=linkerd'), [UNCHECKED]);
 });

@@ -102,7 +102,7 @@ export async function checkNetworkPolicies(
   const mixed = [...pods, ...predictReplacements(pods, set, 'kept')];
   const listIsolating = (...directions: Direction[]) =>
     mixed.flatMap((pod) => listIsolatingPolicies(policies, pod, directions));
-  const proxy = findUnmodelledProxy(mixed, input.mesh);
+  const proxy = findUnmodelledProxy(mixed, input);
   if (proxy !== undefined) {
     const isolating = listNames(listIsolating(...DIRECTIONS));
     return isolating.length === 0 ? null : { behindProxy: { policies: isolating, proxy } };
@@ -121,13 +121,18 @@ export async function checkNetworkPolicies(
 }
 
 /** Istio's sidecar proxy keeps the servers' ports. Another proxy may send all traffic to a port of its own. */
-function findUnmodelledProxy(pods: readonly PodObject[], mesh: MeshKind): string | undefined {
+function findUnmodelledProxy(
+  pods: readonly PodObject[],
+  { mesh, members }: PortCheckInput,
+): string | undefined {
   const container = pods
     .flatMap(listLongRunningContainers)
     .find(({ name }) => name !== 'istio-proxy' && ADMIN_PORT_BY_MESH_CONTAINER.has(name));
   if (container !== undefined) return `the container ${container.name}`;
-  const isModelled = mesh === 'none' || mesh.startsWith('istio-') || pods.some(hasIstioProxy);
-  return isModelled ? undefined : `mesh ${mesh}`;
+  // The mesh is also unknown if no sockets could be read, which shows no proxy.
+  const showsProxy = [...members.values()].some(({ isMeshed }) => isMeshed);
+  const isIstio = mesh.startsWith('istio-') || pods.some(hasIstioProxy);
+  return showsProxy && !isIstio ? `mesh ${mesh}` : undefined;
 }
 
 async function checkPeerPorts(check: PortCheck): Promise<ClosedPorts | null> {
