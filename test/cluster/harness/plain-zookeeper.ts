@@ -47,7 +47,9 @@ export async function deployZooKeeper(
     setup.config ?? '',
   ];
   const script = [
-    'cd /data; echo "$CONFIG" > zoo.cfg; echo $(($(sed s/.*-// <<< $HOSTNAME) + 1)) > myid',
+    'cd /data; echo "$CONFIG" > zoo.cfg',
+    // Like the official image, the script keeps a myid that the volume already has.
+    '[ -f myid ] || echo $(($(sed s/.*-// <<< $HOSTNAME) + 1)) > myid',
     setup.script ?? '',
     'ZOOCFGDIR=/data exec zkServer.sh start-foreground',
   ];
@@ -59,7 +61,8 @@ export async function deployZooKeeper(
       { name: 'CONFIG', value: config.join('\n') },
       {
         name: 'SERVER_JVMFLAGS',
-        value: '-Dsun.net.inetaddr.ttl=1 -Dsun.net.inetaddr.negative.ttl=1',
+        // The optimizing compiler would only slow the start on a small machine.
+        value: '-Dsun.net.inetaddr.ttl=1 -Dsun.net.inetaddr.negative.ttl=1 -XX:TieredStopAtLevel=1',
       },
     ],
     volumeMounts: [{ name: 'data', mountPath: '/data' }],
