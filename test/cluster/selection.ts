@@ -28,6 +28,7 @@ export const STORY = 'story.test.ts';
 /** These files need the node's own scripts, the programs that it compiles, or its route to the pods. */
 const NODE_ONLY = [
   'acceptance.test.ts',
+  'closed-ports.test.ts',
   'drills-installed.test.ts',
   'drills-upgraded.test.ts',
   'dual-stack.test.ts',

@@ -26,6 +26,17 @@ export interface FaultInjector {
     pod: string,
     action: 'DROP' | 'REJECT',
   ): Promise<() => Promise<void>>;
+  /**
+   * Drops new connections to a port of every pod on a node, including future ones, except for the named
+   * pods that run now. Returns a function that undoes it.
+   */
+  blockPortExceptOn(
+    namespace: string,
+    pods: readonly string[],
+    port: number,
+  ): Promise<() => Promise<void>>;
+  /** Drops the DNS queries of pods that share a node. Returns a function that undoes it. */
+  blockDns(namespace: string, pods: readonly string[]): Promise<() => Promise<void>>;
   /** Limits the traffic to a pod to a `tc` rate. Returns a function that removes the limit. */
   limitBandwidth(namespace: string, pod: string, rate: string): Promise<() => Promise<void>>;
 }
@@ -111,12 +122,35 @@ async function createFaultInjector(): Promise<FaultInjector> {
         target,
       );
     },
+    async blockPortExceptOn(victim, names, port) {
+      const { node, addresses } = await locatePods(victim, names);
+      const rule = `--protocol tcp --syn --dport ${port}`;
+      const unblock = await drop(node, [rule]);
+      // Later rules are inserted before earlier ones.
+      const exceptions = addresses.map((address) => `--destination ${address} ${rule}`);
+      const removeExceptions = await drop(node, exceptions, 'ACCEPT');
+      return () => unblock().then(removeExceptions);
+    },
+    async blockDns(victim, names) {
+      const { node, addresses } = await locatePods(victim, names);
+      return await drop(
+        node,
+        addresses.flatMap((address) =>
+          ['udp', 'tcp'].map((protocol) => `--source ${address} --protocol ${protocol} --dport 53`),
+        ),
+      );
+    },
     async dropPackets(victim, from, to) {
       const [sender, receiver] = await Promise.all([getPod(victim, from), getPod(victim, to)]);
       const rule = `--source ${sender.status.podIP ?? ''} --destination ${receiver.status.podIP ?? ''}`;
       return await drop(sender.spec.nodeName, [rule]);
     },
   };
+}
+
+async function locatePods(namespace: string, names: readonly string[]) {
+  const pods = await Promise.all(names.map((name) => getPod(namespace, name)));
+  return { node: pods[0]?.spec.nodeName, addresses: pods.map(({ status }) => status.podIP ?? '') };
 }
 
 let injector: Promise<FaultInjector> | undefined;

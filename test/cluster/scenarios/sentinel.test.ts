@@ -43,8 +43,8 @@ function waitForSync(namespace: string): Promise<void> {
   );
 }
 
-async function startRedisWithKeys(namespace: string): Promise<void> {
-  const manifest = readFileSync(join(import.meta.dirname, 'sentinel.yaml'), 'utf8');
+async function startRedisWithKeys(namespace: string, file: string): Promise<void> {
+  const manifest = readFileSync(join(import.meta.dirname, file), 'utf8');
   await runKubectl(namespace, ['apply', '--filename=-'], manifest);
   await waitForEveryPod('knows the replicas and the other Sentinels', async (pod) =>
     /status=ok,.*slaves=2,sentinels=3/.test(
@@ -59,9 +59,10 @@ async function startRedisWithKeys(namespace: string): Promise<void> {
   );
 }
 
-clusterCase('whole', 'a rollout waits for slow Sentinel replicas', async () => {
-  const namespace = await makeNamespace('sentinel', 'privileged');
-  await startRedisWithKeys(namespace);
+/** Restarts the pods of a manifest with `rollout`, and checks that no key is lost. */
+async function restartWithKeys(purpose: string, file: string): Promise<string> {
+  const namespace = await makeNamespace(purpose, 'privileged');
+  await startRedisWithKeys(namespace, file);
 
   const { code, output, evicted } = await runRollout(namespace, [
     'statefulset/redis',
@@ -82,4 +83,14 @@ clusterCase('whole', 'a rollout waits for slow Sentinel replicas', async () => {
   assert.deepEqual([...evicted].sort(), PODS);
   assert.equal(evicted.at(-1), FIRST_MASTER);
   return `evicted ${evicted.join(', ')}; every pod has all ${KEYS.length} keys`;
-});
+}
+
+clusterCase('whole', 'a rollout waits for slow Sentinel replicas', () =>
+  restartWithKeys('sentinel', 'sentinel.yaml'),
+);
+
+clusterCase(
+  'whole',
+  'a rollout of Sentinels that use only addresses needs no headless Service',
+  () => restartWithKeys('addresses', 'sentinel-addresses.yaml'),
+);
