@@ -6,10 +6,13 @@ import { checkIfPodMayStop } from '../../../src/cli/rollout/may-stop.ts';
 import { parseSidecarChecks } from '../../../src/cli/rollout/sidecar-veto.ts';
 import { readRolloutArguments } from '../../../src/commands/rollout/arguments.ts';
 import { UsageError } from '../../../src/config/usage-error.ts';
+import { ADDRESSES } from '../../commands/scan/captures.ts';
 import {
   createFakeDependencies,
   type FakeCluster,
   loadCapturedCluster,
+  pod,
+  withObjects,
   withPod,
 } from '../inspection/fake-cluster.ts';
 
@@ -48,11 +51,18 @@ test('no member may stop while another one is partitioned', async () => {
 });
 
 test('no member may stop if it could not rejoin', async () => {
-  const healthy = loadHealthyCluster();
-  const { mayStop, text } = await ask({
-    ...healthy,
-    objects: { ...healthy.objects, services: [] },
-  });
+  const value = ADDRESSES.map(
+    (_, at) => `server.${at}=zookeeper-${at}.zookeeper-headless:2888:3888`,
+  ).join(' ');
+  const server = {
+    name: 'zookeeper',
+    image: 'zookeeper:3.9',
+    env: [{ name: 'ZOO_SERVERS', value }],
+  };
+  const pods = ADDRESSES.map((address, at) =>
+    pod(`zookeeper-${at}`, address, { spec: { containers: [server] } }),
+  );
+  const { mayStop, text } = await ask(withObjects(loadHealthyCluster(), { pods, services: [] }));
   assert.equal(mayStop, false);
   assert.match(text, /rejoin-at-risk/);
 });
