@@ -57,6 +57,7 @@ export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
     'program',
     {
       paths: [
+        'cli/inspection/collect/connection-test.test.ts',
         'cli/inspection/collect/kubectl.test.ts',
         'commands/scan/scan-program.test.ts',
         'commands/serve/serve-asked.test.ts',

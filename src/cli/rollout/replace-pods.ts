@@ -30,6 +30,7 @@ import {
   adviseOnPendingPods,
   describeCompletion,
   describeSidecarsOfNewPods,
+  warnAboutRejoining,
   warnAboutSlowElection,
 } from './warnings.ts';
 
@@ -84,7 +85,8 @@ export async function replacePods(
   let evicted = 0;
   let lastReason = '';
   let riskOfferAtMs: number | undefined;
-  const warnings = new Set<string>();
+  // The plan has shown these warnings already.
+  const warnings = new Set(warnAboutRejoining(first));
   const handoverUids: string[] = [];
   let sidecarDeadlineMs: number | undefined;
 
@@ -207,6 +209,7 @@ export async function replacePods(
     }
     if (veto === null) reportOnce(warning);
     reportOnce(warnAboutSlowElection(state, step.pod));
+    for (const line of warnAboutRejoining(state)) reportOnce(line);
     const rejection = veto ?? (await evict(step.pod, state));
     if (rejection !== null) {
       reportWait(rejection);

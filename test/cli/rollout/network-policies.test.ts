@@ -79,6 +79,12 @@ const CASES: readonly (readonly [string, RolloutScenario, string[], string[]])[]
     [],
     [CLIENTS, PEERS],
   ],
+  [
+    'bash has no timeout program',
+    isolate([allow(2181)], ({ program }) => (program === 'bash' ? TIMEOUT : NO_PROGRAM)),
+    [PEERS],
+    [],
+  ],
   ['no program for a test', isolate([allow(2181)], () => NO_PROGRAM), [], [PEERS]],
   [
     'kubectl cannot connect',
@@ -282,6 +288,15 @@ test('the plan warns about a renamed client port before the first eviction', asy
   assert.match(
     text,
     /^Warning: .*port 2181.*current template.*\(policy-blocks-clients\).*Evicted/ms,
+  );
+});
+
+test('a closed replacement that cannot be tested is named before the next eviction', async () => {
+  const untestable = editMembers(RENAMED, () => ({ connect: () => NO_PROGRAM }));
+  const { text } = await run(admit(PLAIN), untestable);
+  assert.match(
+    text,
+    /1 of 3.*Warning: [^\n]*on the replaced .*no new connection was tested.*2 of 3/s,
   );
 });
 

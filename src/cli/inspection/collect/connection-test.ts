@@ -31,10 +31,17 @@ const fail = (code) => { console.error(code); process.exit(1); };
 require('net').connect({ host, port, timeout: ${TIMEOUT_SECONDS * 1_000} }, () => process.exit(0))
   .on('timeout', () => fail('ETIMEDOUT')).on('error', ({ code }) => fail(code));`;
 
+/** This script needs no other program. It waits for a subshell with `read`, whose status exceeds 128 after a timeout. */
+const CONNECT_IN_BASH = `exec 4< <(exec 3<>"/dev/tcp/$0/$1" && echo open)
+read -t ${TIMEOUT_SECONDS} -u 4 && exit
+[ $? -gt 128 ] || exit 1
+kill -KILL $!; exit 124`;
+
 /** Each command takes the address and the port as its last arguments. */
 export const CONNECT_COMMANDS = {
   bash: ['timeout', String(TIMEOUT_SECONDS), 'bash', '-c', 'exec 3<>"/dev/tcp/$0/$1"'],
   nc: ['nc', '-v', '-z', '-w', String(TIMEOUT_SECONDS)],
+  bashAlone: ['bash', '-c', CONNECT_IN_BASH],
   node: [...NODE_COMMAND, CONNECT_IN_NODE],
 } as const;
 
@@ -48,10 +55,10 @@ export async function testConnection(
   if (isIP(address) === 0)
     return { state: 'untested', reason: `${to.metadata.name} has no address` };
   const { containers, obstacle } = chooseContainers(connection, source);
-  const { bash, nc, node } = CONNECT_COMMANDS;
+  const { bash, nc, bashAlone, node } = CONNECT_COMMANDS;
   // Node.js comes last, because it shares the memory limit of the running sidecar.
   const attempts = [
-    ...containers.flatMap((name) => [bash, nc].map((command) => ({ name, command }))),
+    ...containers.flatMap((name) => [bash, nc, bashAlone].map((command) => ({ name, command }))),
     ...containers.map((name) => ({ name, command: node })).filter(isQuorumProbeContainer),
   ];
   for (const { name, command } of attempts) {
