@@ -19,6 +19,27 @@ function isValidPattern(source: string): boolean {
   }
 }
 
+const rebuildSchema = z
+  .strictObject(
+    {
+      before: text.optional().describe('Sentences that say what to rule out first.'),
+      quorumCheck: text.describe('A clause that says how to see that there is a quorum.'),
+      steps: text.describe(
+        'How to repair one member while the others have a quorum. The text continues a sentence, so it starts in lowercase.',
+      ),
+      stepsWithoutQuorum: text
+        .optional()
+        .describe('The same for an ensemble without a quorum, if the steps differ.'),
+      recovery: text.describe(
+        "Sentences that name the system's own procedure for the case that no member has intact data.",
+      ),
+    },
+    'must be a mapping with the keys quorumCheck, steps and recovery',
+  )
+  .describe(
+    "Set this if the repair discards a member's data. For a cluster, `diagnose` then replaces the remedy with the steps that are safe in its present state.",
+  );
+
 export const logSignatureSchema = z.strictObject(
   {
     code: z
@@ -57,6 +78,7 @@ export const logSignatureSchema = z.strictObject(
     ),
     cause: text.describe('Why the server logs this line.'),
     remedy: text.describe('How to fix the problem.'),
+    rebuild: rebuildSchema.optional(),
     changesData: flag.describe(
       "Set this to true if the remedy writes, moves or deletes a member's data. `diagnose` then advises checking a recent change first, and withholds the remedy if the cause is not confirmed or if the members share a volume.",
     ),

@@ -14,7 +14,7 @@ export const CAUSE_REMEDIES = {
   'split-brain':
     'Stop all clients and back up the data of both sides. Choose the side to keep, and check that it has a quorum. Then stop the members of the other side, move their data to a backup folder, and start them with the member list of the side that you keep. Writes that only the other side accepted must be restored from the backup.',
   'voter-lists-differ':
-    'Replace the outdated pods with `quorum-probe rollout`, which restarts the leader last.',
+    'Replace the outdated pods with `quorum-probe rollout`, which restarts the leader last. Without a quorum, restore the list with which the ensemble last worked instead.',
   'scaled-below-voters':
     'Scale the StatefulSet back to `SIZE` replicas before any rollout. If the ensemble should shrink, then remove one voter at a time.',
   'scaled-beyond-voters':
@@ -53,7 +53,7 @@ export const CAUSE_REMEDIES = {
   'pod-not-selected':
     'Run `kubectl label pod POD --overwrite LABELS`, and restart no member until then.',
   'shared-volume':
-    'Give each pod its own volume with `volumeClaimTemplates`, or revert the change that replaced those volumes. Do not edit, move or delete files on the shared volume, because that affects every member.',
+    "Back up the shared volume. Then revert the change that replaced the pods' own volumes, or give each pod one with `volumeClaimTemplates` and copy the data into it before the pod starts. Do not edit, move or delete files on the shared volume, because that affects every member.",
   'dns-unavailable':
     'Check CoreDNS (`kubectl -n kube-system get pods -l k8s-app=kube-dns`), and that egress rules allow port 53 over UDP and TCP. Restart no member meanwhile, because it would resolve nothing either.',
   'start-failed':
@@ -74,11 +74,11 @@ export const CAUSE_REMEDIES = {
   'pod-creation-failed':
     'Change the pod template, or the quota or policy that the `FailedCreate` event names. If a call to a webhook failed, restore the pods of that webhook. The StatefulSet controller retries automatically.',
   'pod-unschedulable':
-    'Fix the constraint that the scheduler names: add or uncordon a node, lower the requests, correct the affinity or tolerations, or provision the volume (`kubectl describe pvc`).',
+    'Fix the constraint that the scheduler names: add or uncordon a node, lower the requests, correct the selector, affinity or tolerations, or provision the volume of one member at a time (`kubectl describe pvc`).',
   'scheduler-missing':
     'Start that scheduler, or remove `schedulerName` from the pod template to use the default one.',
   'storage-class-missing':
-    'Create that StorageClass (`kubectl get storageclass` lists the existing ones). To use another class, recreate the StatefulSet with `--cascade=orphan` and a corrected `volumeClaimTemplates`, and delete only the claims that are Pending, with their pods.',
+    'Create that StorageClass (`kubectl get storageclass` lists the existing ones). To use another class, recreate the StatefulSet with `--cascade=orphan` and a corrected `volumeClaimTemplates`, and delete only the claims that are Pending, with their pods. A new volume is empty, so give one to only one member of an existing ensemble at a time.',
   'volume-mount-failed':
     'Resolve the error that the event gives. If a persistent volume does not attach, check with `kubectl get volumeattachments` whether it is still attached to another node.',
   'pod-sandbox-failed':
@@ -95,7 +95,7 @@ export const CAUSE_REMEDIES = {
   'slot-migration-open':
     "Let a running resharding finish. Otherwise close the slots with `--cluster fix` of the server's own CLI. Start no failover until then.",
   'claim-being-deleted':
-    'Take a backup, and set `persistentVolumeReclaimPolicy: Retain` on the volumes. Then replace one pod at a time, and let it copy the data before the next one stops.',
+    'Take a backup, and set `persistentVolumeReclaimPolicy: Retain` on the volumes. Then, only while there is a quorum, replace one pod at a time, and let it copy the data before the next one stops.',
   'policy-outdated':
     'If the change to the StatefulSet is intended, update the policy and restart the pods. OPTIONS are those of the installation. Otherwise undo that change.',
   'pod-not-ready': 'Correct the check that `kubectl describe pod POD` shows as failing.',

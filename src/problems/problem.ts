@@ -39,6 +39,8 @@ export type ProblemTrait =
   | 'changes-files'
   /** The remedy changes the pod template, and then replaces the failing pods. */
   | 'changes-template'
+  /** The remedy deletes pods or lets missing ones start, so that members without a volume start without data. */
+  | 'starts-new-pods'
   /** The problem names a change that preceded the failure, and not the fault itself. */
   | 'names-change'
   /** The note normally needs no action, so `diagnose` prints it without its remedy. */

@@ -17,3 +17,7 @@ export function replacePlaceholders(remedy: string, values: RemedyValues): strin
 export function fillInRemedy(remedy: string, values: RemedyValues = {}): string {
   return replacePlaceholders(remedy.replaceAll('`', ''), values);
 }
+
+/** Follows a fix to the pod template, because the StatefulSet controller does not replace an unready pod. */
+export const REPLACE_POD_ADVICE =
+  'After a change to the template, delete the failing pods one at a time, lowest ordinal first, and wait until each has rejoined.';

@@ -39,6 +39,8 @@ import { type Membership, resolveMembership } from './collect/resolve-membership
 import { hasInconclusiveTimeout } from './collect/status-timeouts.ts';
 import type { DetectionOverrides } from './request.ts';
 
+type LogResult = NonNullable<CollectedPod['log']>;
+
 /**
  * Parses the raw /proc files and status responses of all pods into the per-member data that
  * `analyzeEnsemble` takes.
@@ -147,7 +149,8 @@ function decodeMember(
     envoy: pod.envoy,
     ...decodeDataServer(pod, profile),
     hasDetails: pod.details !== null,
-    log: updateLoggedSymptom(pod.log, profile),
+    log: pod.log && updateSignature(pod.log, profile),
+    configuredMembers: pod.configuredMembers,
     revision: pod.revision,
     server: pod.server?.status ?? null,
     isStatusInconclusive,
@@ -174,7 +177,7 @@ function decodeDataServer(
     (one) => one.role === 'sidecar' && !isKnownSidecar(one.name) && isContainerFailing(one),
   );
   if (!isSilent || !failed || details.containers.some(({ isDataServer }) => isDataServer))
-    return { details, dataLog };
+    return { details, dataLog: dataLog && updateSignature(dataLog, profile) };
   const analyzer = createLogAnalyzer(profile.logs);
   for (const line of failed.logTail ?? []) analyzer.push(line);
   const containers = details.containers.map((one) =>
@@ -184,12 +187,19 @@ function decodeDataServer(
 }
 
 /**
- * Explains the quoted lines of a symptom with the current signatures if an earlier release saved
- * them, because its advice may have been corrected since.
+ * Replaces a signature that an earlier release saved with the current one, because its advice may have
+ * been corrected since. The lines of a symptom are matched again, because its code may have changed too.
  */
-function updateLoggedSymptom(log: CollectedPod['log'], { logs }: Profile): CollectedPod['log'] {
-  if (log?.match?.signature.symptom !== true) return log;
+function updateSignature(log: LogResult, { logs }: Profile): LogResult {
+  if (log.match === null) return log;
   const { signature: saved, lines } = log.match;
+  if (!saved.symptom) {
+    const current = logs?.signatures.find(
+      ({ code, pattern, title }) =>
+        code === saved.code && (pattern === saved.pattern || title === saved.title),
+    );
+    return { ...log, match: { lines, signature: current ?? saved } };
+  }
   const signatures = logs?.signatures.filter(({ symptom }) => symptom) ?? [];
   if (
     signatures.some(({ pattern, remedy }) => pattern === saved.pattern && remedy === saved.remedy)

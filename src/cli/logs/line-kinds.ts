@@ -22,8 +22,17 @@ export const FATAL_WITHOUT_LEVEL =
 /** A line that the JVM prints itself, whatever the server's log level is. */
 export const JVM_LINE = /^(?:Error[: ]|WARNING: |Exception in thread "main")/;
 
+/**
+ * A shell starts its errors with its own name or the script's, and with the line: `run.sh: line 3:` in bash
+ * and BusyBox, `run.sh: 3:` in dash, `run.sh[3]:` in ksh, and `run.sh:3:` in zsh.
+ */
+export const SHELL_ERROR =
+  /^(?:-?[\w./-]{1,200}: (?:(?:eval|-c): )?line \d{1,6}|(?:[\w./-]{0,200}(?:\/[\w.-]{1,100}|\.sh)|(?:da)?sh)(?:: \d{1,6}|\[\d{1,6}\])|[\w./-]{1,200}\.z?sh:\d{1,6}): \S/;
+
 /** Returns the log level as the line spells it, or undefined if the line has none. */
 export function findLevel(line: string): string | undefined {
+  // The rest of such a line is the script's own message, which can contain any word.
+  if (SHELL_ERROR.test(line)) return undefined;
   return LEVEL.exec(line.slice(0, MAX_SEARCHED_CHARS))?.slice(1).find(Boolean);
 }
 

@@ -1,6 +1,6 @@
 /** Recognizes the errors that a start script or the JVM prints before the server runs. */
 import { posix } from 'node:path';
-import { EXCEPTION, findLevel } from './line-kinds.ts';
+import { EXCEPTION, findLevel, SHELL_ERROR } from './line-kinds.ts';
 
 /** The error of a shell or of a command such as `cp`, which starts with the program's name. */
 const COMMAND_ERROR =
@@ -54,6 +54,7 @@ export function isRejectedSetting(line: string): boolean {
 }
 
 export function isCommandError(line: string): boolean {
+  if (SHELL_ERROR.test(line)) return true;
   return COMMAND_ERROR.test(line) && findLevel(line) === undefined && !EXCEPTION.test(line);
 }
 

@@ -73,12 +73,17 @@ export function formatDiagnosis(diagnosis: EnsembleDiagnosis, form: TerminalForm
     diagnosis.health === 'healthy' || members.length === 0 ? undefined : selectPlan(causes);
   const applyPlan = (cause: DiagnosedProblem, index: number): DiagnosedProblem => {
     if (plan === undefined) return cause;
-    const remedy = `Resolve ${plan.code} first, and run diagnose again.`;
+    const deferral = `Resolve ${plan.code} first, and run diagnose again.`;
+    const remedy = cause.independent
+      ? `${deferral} If this cause remains: ${cause.remedy}`
+      : deferral;
     return index === 0 ? plan : { ...cause, remedy, commands: [] };
   };
   const details = main
     .map(applyPlan)
-    .map((cause) => formatCause(cause, isChange(cause) ? MAX_EVIDENCE_ROWS : maxRows, form));
+    .map((cause, index) =>
+      formatCause(cause, isChange(cause) ? MAX_EVIDENCE_ROWS : maxRows, index === 0, form),
+    );
   const blocks = [
     // The first line is never wrapped, because scripts read it on its own.
     [formatHealthSummaryLine(diagnosis, form).trimEnd()],
@@ -175,21 +180,45 @@ function formatHeader(
   return wrapTextToWidth(sanitize(text), width);
 }
 
-function formatCause(cause: DiagnosedProblem, maxRows: number, form: TerminalFormat): string[] {
+/** The lines of the first screen that remain for the first cause, below the summary and an empty line. */
+const FIRST_CAUSE_LINES = 10;
+const MAX_PROOF_ROWS = 3;
+
+function formatCause(
+  cause: DiagnosedProblem,
+  maxRows: number,
+  isFirst: boolean,
+  form: TerminalFormat,
+): string[] {
   const texts = {
     summary: sanitize(cause.summary),
     cause: sanitize(cause.cause),
     remedy: sanitize(cause.remedy),
   };
-  const rows = cause.evidence.slice(0, maxRows);
-  const more = cause.evidence.length - rows.length;
-  return [
+  const more = cause.evidence.length - maxRows;
+  const rows = [...cause.evidence.slice(0, maxRows), ...(more > 0 ? [`and ${more} more`] : [])].map(
+    (row) => applyStyle(`  | ${sanitize(row)}`, form, 'dim'),
+  );
+  const lines = [
     ...formatFinding({ ...cause, ...texts }, form),
     // Commands are never wrapped, so that they can be pasted.
     ...(cause.commands ?? []).map((command) => `          ${sanitize(command)}`),
-    ...rows.map((row) => applyStyle(`  | ${sanitize(row)}`, form, 'dim')),
-    ...(more > 0 ? [applyStyle(`  | and ${more} more`, form, 'dim')] : []),
   ];
+  const proofCount = countProofRows(cause.evidence);
+  if (!isFirst || lines.length + proofCount <= FIRST_CAUSE_LINES) return [...lines, ...rows];
+  // A long remedy would push the proof off the first screen, so the proof follows the summary instead.
+  const summaryEnd = 1 + wrapTextToWidth(texts.summary, form.width - 2).length;
+  return [
+    ...lines.toSpliced(summaryEnd, 0, ...rows.slice(0, proofCount)),
+    ...rows.slice(proofCount),
+  ];
+}
+
+/** Counts the first rows that come from the same pod or object, such as an error and its root exception. */
+function countProofRows(evidence: readonly string[]): number {
+  const sources = evidence.slice(0, MAX_PROOF_ROWS).map((row) => row.split(': ', 1)[0]);
+  const end = sources.findIndex((source) => source !== sources[0]);
+  return end < 0 ? sources.length : end;
 }
 
 /** Formats a table with each member's Kubernetes pod status, health and server status. */

@@ -1,8 +1,8 @@
 import type { LogRules } from '../../model/log-schema.ts';
-import { VOLUME_REPAIR_HINT } from '../../problems/volume-repair.ts';
 import {
   createJvmOptionSignature,
   DATA_DIR_NOT_WRITABLE,
+  defineRebuild,
   JVM_RESOURCE_SIGNATURES,
 } from './common.ts';
 import { ZTUNNEL_SIGNATURES } from './ztunnel.ts';
@@ -38,8 +38,13 @@ export const CASSANDRA_LOG_RULES: LogRules = {
       pattern: /CommitLogRe(?:ad|play)Exception/.source,
       title: 'a commit log segment is corrupt',
       cause: 'A commit log segment was damaged, for example by a crash or a full disk.',
-      remedy: `First check that the other members have a quorum: nodetool status must show them as UN. Only then move the segment that the log names to a backup folder, restart the pod, and run nodetool repair. ${VOLUME_REPAIR_HINT}`,
-      changesData: true,
+      ...defineRebuild({
+        quorumCheck: 'nodetool status must show them as UN',
+        steps:
+          'move only the segment that its log names to a backup folder, and restart the pod. Run nodetool repair when all nodes are up.',
+        recovery:
+          'Keep the SSTables, and move only the segment that the log names to a backup folder, on one node at a time. Run nodetool repair when all nodes are up. A write that was only in those segments is lost.',
+      }),
     },
     // StorageService.checkForEndpointCollision throws this error.
     {

@@ -1,9 +1,18 @@
 import type { LogSignature } from '../../model/log-schema.ts';
+import { describeRebuild, type Rebuild } from '../../problems/quorum-remedies.ts';
+import { REPLACE_POD_ADVICE } from '../../problems/remedy.ts';
 import { VOLUME_REPAIR_HINT } from '../../problems/volume-repair.ts';
 import { TUNNEL_TO_SIDECAR } from './ztunnel.ts';
 
 /** The flags of a signature that shows an outage without its reason. It also needs `until`. */
 export const OUTAGE = { symptom: true, persistent: true } as const;
+
+/** Returns the fields of a signature whose repair discards a member's data. */
+export function defineRebuild(
+  rebuild: Rebuild,
+): Pick<LogSignature, 'remedy' | 'rebuild' | 'changesData'> {
+  return { remedy: describeRebuild(rebuild), rebuild, changesData: true };
+}
 
 export const DISK_FULL: LogSignature = {
   code: 'disk-full',
@@ -33,8 +42,7 @@ const HEAP_EXHAUSTED: LogSignature = {
   unless: `${NATIVE_THREAD_ERROR}|=java\\.lang\\.OutOfMemoryError`,
   title: 'the JVM ran out of memory',
   cause: 'The heap is too small for the data or the load, or the JVM reached another memory limit.',
-  remedy:
-    "If the error names another limit, such as Metaspace or direct buffer memory, raise that limit. Otherwise raise the heap size (-Xmx), and keep the container's memory limit at least a third above it.",
+  remedy: `If the error names another limit, such as Metaspace or direct buffer memory, raise that limit. Otherwise raise the heap size (-Xmx), and keep the container's memory limit at least a third above it. ${REPLACE_POD_ADVICE}`,
 };
 
 export const TOO_MANY_OPEN_FILES: LogSignature = {

@@ -1,8 +1,8 @@
 import type { LogRules } from '../../model/log-schema.ts';
-import { VOLUME_REPAIR_HINT } from '../../problems/volume-repair.ts';
 import {
   createJvmOptionSignature,
   DATA_DIR_NOT_WRITABLE,
+  defineRebuild,
   JVM_RESOURCE_SIGNATURES,
   OUTAGE,
 } from './common.ts';
@@ -53,8 +53,17 @@ export const ELASTICSEARCH_LOG_RULES: LogRules = {
       title: 'two nodes have different cluster UUIDs',
       cause:
         'One node bootstrapped its own cluster, or the master nodes lost their data. Both sides log this error.',
-      remedy: `Find the faulty side first: compare cluster_uuid in GET / and _cat/indices on every node. If the nodes with your indices have a quorum, move the data directory of the node that differs to a backup folder, remove cluster.initial_master_nodes, and restart it. If the master nodes lost their data, restore their volumes instead. ${VOLUME_REPAIR_HINT}`,
-      changesData: true,
+      ...defineRebuild({
+        before:
+          'Find the faulty side first: compare cluster_uuid in GET / and _cat/indices on every node. If the master nodes lost their data, only restore their volumes.',
+        quorumCheck: 'GET /_cat/master must succeed on the nodes with your indices',
+        steps:
+          'move its data directory to a backup folder, remove cluster.initial_master_nodes, and restart it.',
+        stepsWithoutQuorum:
+          'restore its original volume, because an emptied node cannot replace a lost voter.',
+        recovery:
+          "Restore a snapshot into a new cluster. The last resort is the node tool's unsafe-bootstrap, which can lose data.",
+      }),
       onlyWhileOut: true,
       suspected: true,
     },

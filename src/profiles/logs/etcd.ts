@@ -1,9 +1,27 @@
 import type { LogRules } from '../../model/log-schema.ts';
 import { VOLUME_REPAIR_HINT } from '../../problems/volume-repair.ts';
-import { DATA_DIR_NOT_WRITABLE, DISK_FULL, OUTAGE, TOO_MANY_OPEN_FILES } from './common.ts';
+import {
+  DATA_DIR_NOT_WRITABLE,
+  DISK_FULL,
+  defineRebuild,
+  OUTAGE,
+  TOO_MANY_OPEN_FILES,
+} from './common.ts';
 import { ZTUNNEL_SIGNATURES } from './ztunnel.ts';
 
-const REPLACE_MEMBER = `First check that the other members have a quorum: etcdctl endpoint health must succeed on them. Only then move this member's data directory to a backup folder, register it again with etcdctl member remove and member add, and start it with --initial-cluster-state=existing. ${VOLUME_REPAIR_HINT}`;
+/**
+ * Without a quorum, the member list cannot change. An empty member with the state `existing` keeps its ID and
+ * votes, but it starts no election before it has received the data.
+ */
+const REPLACE_MEMBER = {
+  quorumCheck: 'etcdctl endpoint health must succeed on them',
+  steps:
+    'move its data directory to a backup folder, register it again with etcdctl member remove and member add, and start it with --initial-cluster-state=existing.',
+  stepsWithoutQuorum:
+    "move its data directory to a backup folder, and start it with --initial-cluster-state=existing and an unchanged member list. If it does not rejoin, follow etcd's disaster recovery with the backup.",
+  recovery:
+    "Follow etcd's disaster recovery, and restore every member from the same snapshot with etcdutl snapshot restore (etcdctl before 3.5).",
+};
 
 /** etcd quotes the keys of slow and failed requests, and a key can contain any text. */
 const CLIENT_REQUEST = /auth: permission denied|etcdserver: permission denied|took too long|key:/
@@ -50,7 +68,7 @@ export const ETCD_LOG_RULES: LogRules = {
           .source,
       title: 'the member was removed from the cluster',
       cause: 'The data directory belongs to an etcd member ID that the cluster has removed.',
-      remedy: `First check that the other members have a quorum, and that etcdctl member list on them lacks this member's ID. Only then move this member's data directory to a backup folder, register it with etcdctl member add, and start it with --initial-cluster-state=existing. ${VOLUME_REPAIR_HINT}`,
+      remedy: `This repair needs a quorum, so first bring back any other failed members with their volumes. Check that etcdctl member list on them lacks this member's ID. Only then move this member's data directory to a backup folder, register it with etcdctl member add, and start it with --initial-cluster-state=existing. ${VOLUME_REPAIR_HINT}`,
       changesData: true,
     },
     {
@@ -58,8 +76,7 @@ export const ETCD_LOG_RULES: LogRules = {
       pattern: /has already been bootstrapped|tocommit\(\d+\) is out of range/.source,
       title: 'the member lost its data',
       cause: 'The cluster knows this member, but its data directory is empty or outdated.',
-      remedy: REPLACE_MEMBER,
-      changesData: true,
+      ...defineRebuild(REPLACE_MEMBER),
     },
     {
       code: 'corrupt-data',
@@ -69,8 +86,7 @@ export const ETCD_LOG_RULES: LogRules = {
       unless: CLIENT_REQUEST,
       title: 'the data directory is corrupt',
       cause: 'The write-ahead log or the database file is damaged.',
-      remedy: REPLACE_MEMBER,
-      changesData: true,
+      ...defineRebuild(REPLACE_MEMBER),
     },
     // The sender (rafthttp/stream.go) and the receiver (rafthttp/http.go) both log the mismatch.
     {
@@ -79,8 +95,11 @@ export const ETCD_LOG_RULES: LogRules = {
       title: 'this member and a peer have different cluster IDs',
       cause:
         'One of the two was bootstrapped separately, or an etcd of another cluster dials this address. Both sides log this error, so this member may be healthy.',
-      remedy: `Find the faulty side first: compare the cluster ID in each member's log or in etcdctl endpoint status -w json. Leave the members with the majority's ID alone. If they have a quorum and your data, move only the differing member's data directory to a backup folder and add it again. If the peer is not one of your members, correct its peer URLs. ${VOLUME_REPAIR_HINT}`,
-      changesData: true,
+      ...defineRebuild({
+        ...REPLACE_MEMBER,
+        before:
+          "Find the faulty side first: compare the cluster ID in each member's log or in etcdctl endpoint status -w json. Leave the members that have your data alone, even if they are the minority. If the peer is not one of your members, only correct its peer URLs.",
+      }),
       onlyWhileOut: true,
       suspected: true,
     },
@@ -93,7 +112,7 @@ export const ETCD_LOG_RULES: LogRules = {
       title: 'the database exceeds its quota',
       cause: 'etcd raised the NOSPACE alarm and rejects writes.',
       remedy:
-        'First check that the members have a quorum: etcdctl endpoint status must show a leader. Then save a snapshot, compact, defragment one member at a time, and run etcdctl alarm disarm.',
+        'This repair needs a quorum, so first bring back the failed members if etcdctl endpoint status shows no leader. Then save a snapshot, compact, defragment one member at a time, and run etcdctl alarm disarm.',
       changesData: true,
       persistent: true,
     },

@@ -1,8 +1,8 @@
 import type { LogRules } from '../../model/log-schema.ts';
-import { VOLUME_REPAIR_HINT } from '../../problems/volume-repair.ts';
 import {
   createJvmOptionSignature,
   DATA_DIR_NOT_WRITABLE,
+  defineRebuild,
   JVM_RESOURCE_SIGNATURES,
   OUTAGE,
 } from './common.ts';
@@ -76,8 +76,13 @@ export const KAFKA_LOG_RULES: LogRules = {
       title: 'the storage is not formatted',
       cause:
         'The log directories have no meta.properties. The volume is new, or it is not mounted at log.dirs.',
-      remedy: `Check first that the right volume is mounted at log.dirs and metadata.log.dir. Only for a new node, run kafka-storage.sh format with the cluster's ID. A controller that lost its data must wait until the other controllers have a quorum. ${VOLUME_REPAIR_HINT}`,
-      changesData: true,
+      ...defineRebuild({
+        before: 'Check first that the right volume is mounted at log.dirs and metadata.log.dir.',
+        quorumCheck: 'kafka-metadata-quorum.sh describe --status must show a leader',
+        steps: "run kafka-storage.sh format with the cluster's ID, and restart the pod.",
+        recovery:
+          "Only for a new cluster, run kafka-storage.sh format on every node. Otherwise restore the controllers' metadata log directories from a backup.",
+      }),
     },
     {
       code: 'node-id-mismatch',

@@ -66,7 +66,7 @@ export const RABBITMQ_LOG_RULES: LogRules = {
       title: 'two nodes disagree about the membership',
       cause: 'One of the nodes was reset, was removed from the cluster, or lost its volume.',
       remedy:
-        'Find the faulty side first: compare rabbitmqctl cluster_status and the queues on the running nodes. Back up both volumes before you reset a node, because the node that logs this error may have the only copy.',
+        'Find the faulty side first: compare rabbitmqctl cluster_status and the queues on the running nodes. Back up both volumes before you reset a node, because the node that logs this error may have the only copy. Reset one node at a time, and let it rejoin before the next one.',
       changesData: true,
       suspected: true,
     },

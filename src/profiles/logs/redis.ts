@@ -1,10 +1,18 @@
 import type { LogRules } from '../../model/log-schema.ts';
 import { VOLUME_REPAIR_HINT } from '../../problems/volume-repair.ts';
-import { DATA_DIR_NOT_WRITABLE, DISK_FULL, OUTAGE } from './common.ts';
+import { DATA_DIR_NOT_WRITABLE, DISK_FULL, defineRebuild, OUTAGE } from './common.ts';
 import { ZTUNNEL_SIGNATURES } from './ztunnel.ts';
 
-const CHECK_FAILOVER =
-  'First check that the other members have a quorum and that one of them is now the master of this data (CLUSTER NODES or SENTINEL MASTER).';
+/** A master that restarts without its data makes its replicas discard theirs, so a replica must take over first. */
+function defineResync(steps: string, fallback: string) {
+  const resync = `Continue only if CLUSTER NODES or SENTINEL MASTER shows another running member as the master of its data, because an emptied master erases its replicas. Then ${steps}. If no other member has its data, ${fallback} instead.`;
+  return defineRebuild({
+    quorumCheck: 'CLUSTER INFO or SENTINEL CKQUORUM must report it as OK',
+    steps: `if it was a master, wait for the failover. ${resync}`,
+    stepsWithoutQuorum: `if it was a master, promote its replica with CLUSTER FAILOVER TAKEOVER on that replica, or with SENTINEL FAILOVER. ${resync}`,
+    recovery: `On the last master of the data, ${fallback}, and start that member first.`,
+  });
+}
 
 const RDB_READ_ERROR =
   /Short read or OOM loading DB|Wrong RDB checksum|Internal error in RDB reading/.source;
@@ -123,32 +131,37 @@ export const REDIS_LOG_RULES: LogRules = {
       title: 'the base of the append-only file is corrupt',
       cause:
         'The RDB part of the append-only files is truncated or damaged. The server does not load dump.rdb.',
-      remedy: `${CHECK_FAILOVER} Only then move all append-only files (appendonlydir) to a backup folder and restart the pod. If no other member has the data, restore a backup. ${VOLUME_REPAIR_HINT}`,
-      changesData: true,
+      ...defineResync(
+        'move all append-only files (appendonlydir) to a backup folder and restart the pod',
+        'restore a backup',
+      ),
     },
     {
       code: 'corrupt-append-only-file',
       pattern: /(?:Bad file format|Unexpected end of file) reading the append only file/.source,
       title: 'the append-only file is corrupt',
       cause: 'The append-only file was damaged, for example by a crash or a full disk.',
-      remedy: `${CHECK_FAILOVER} Only then move the append-only files to a backup folder and restart the pod. If no other member has the data, run redis-check-aof --fix on a copy. ${VOLUME_REPAIR_HINT}`,
-      changesData: true,
+      ...defineResync(
+        'move the append-only files to a backup folder and restart the pod',
+        'run redis-check-aof --fix on a copy',
+      ),
     },
     {
       code: 'corrupt-snapshot',
       pattern: RDB_READ_ERROR,
       title: 'the RDB snapshot is corrupt',
       cause: 'The snapshot file is truncated or damaged.',
-      remedy: `${CHECK_FAILOVER} Only then move dump.rdb to a backup folder and restart the pod. If no other member has the data, restore a backup. ${VOLUME_REPAIR_HINT}`,
-      changesData: true,
+      ...defineResync('move dump.rdb to a backup folder and restart the pod', 'restore a backup'),
     },
     {
       code: 'corrupt-cluster-config',
       pattern: /corrupted cluster config file/.source,
       title: 'nodes.conf is corrupt',
       cause: 'The file that stores the node ID and the cluster membership is damaged.',
-      remedy: `${CHECK_FAILOVER} Only then move nodes.conf and the data files to a backup folder, restart the pod, and add it with CLUSTER MEET and CLUSTER REPLICATE. ${VOLUME_REPAIR_HINT}`,
-      changesData: true,
+      ...defineResync(
+        'move nodes.conf and the data files to a backup folder, restart the pod, and add it with CLUSTER MEET and CLUSTER REPLICATE',
+        'keep the data files and restore nodes.conf',
+      ),
     },
     {
       code: 'replication-auth-failed',

@@ -4,15 +4,19 @@ import { VOLUME_REPAIR_HINT } from '../../problems/volume-repair.ts';
 import {
   createJvmOptionSignature,
   DATA_DIR_NOT_WRITABLE,
+  defineRebuild,
   JVM_RESOURCE_SIGNATURES,
   OUTAGE,
 } from './common.ts';
 import { TUNNEL_REFUSED, ZTUNNEL_SIGNATURES } from './ztunnel.ts';
 
-const RESYNC_STEPS =
-  'First check that the other members have a quorum: srvr on one of them must show "Mode: leader". Only then move version-2 in this member\'s dataDir and dataLogDir to a backup folder, keep myid, and restart the pod. It copies the data from the leader. A single server needs a backup instead.';
-
-const RESYNC = `${RESYNC_STEPS} ${VOLUME_REPAIR_HINT}`;
+const RESYNC = {
+  quorumCheck: 'srvr on one of them must show "Mode: leader"',
+  steps:
+    'move version-2 in its dataDir and dataLogDir to a backup folder, keep myid, and restart the pod. It copies the data from the leader.',
+  recovery:
+    'Restore version-2 from a backup, or repair a copy of the newest transaction log with zkTxnLogToolkit.sh. Start that member before the others.',
+};
 
 const CHECK_NAMES =
   'Check the Service name, the namespace and the cluster domain (usually cluster.local) in the server.N lines. The headless Service needs publishNotReadyAddresses: true, unless an operator manages it.';
@@ -122,7 +126,7 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       title: 'dataDir and dataLogDir do not match the files on the volume',
       cause:
         'dataLogDir was added or changed, or the two settings were swapped. The data is intact.',
-      remedy: `Revert the dataDir and dataLogDir settings. To keep the new ones instead, check that the other members have a quorum, back up both directories, and move log.* to dataLogDir/version-2 and the other files of version-2 to dataDir/version-2, one member at a time. Keep every log.* file, because it holds recent writes. ${VOLUME_REPAIR_HINT}`,
+      remedy: `Revert the dataDir and dataLogDir settings. To keep the new ones instead, back up both directories, and move log.* to dataLogDir/version-2 and the other files of version-2 to dataDir/version-2, one member at a time. Keep every log.* file, because it holds recent writes. ${VOLUME_REPAIR_HINT}`,
       changesData: true,
     },
     {
@@ -133,8 +137,7 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       title: 'the epoch files do not match the data',
       cause:
         'currentEpoch or acceptedEpoch is outdated or damaged, usually after a crash during a sync.',
-      remedy: RESYNC,
-      changesData: true,
+      ...defineRebuild(RESYNC),
     },
     {
       code: 'epoch-ahead-of-leader',
@@ -142,8 +145,11 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       title: "the member's epoch is newer than the leader's",
       cause:
         'The volume comes from another ensemble, or the other members lost their data. In that case this member has the only copy.',
-      remedy: `Find the faulty side first: check with zkCli.sh whether the leader has your recent data. If it does not, back up this member's volume and change nothing on it. If it does and the other members have a quorum, move version-2 in this member's dataDir and dataLogDir to a backup folder, keep myid, and restart the pod. ${VOLUME_REPAIR_HINT}`,
-      changesData: true,
+      ...defineRebuild({
+        ...RESYNC,
+        before:
+          "Find the faulty side first: check with zkCli.sh whether the other members have your recent data. If they do not, back up this member's volume and change nothing on it.",
+      }),
       suspected: true,
     },
     {
@@ -151,16 +157,17 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       pattern: /No snapshot found, but there are log entries/.source,
       title: 'the snapshot is missing or truncated',
       cause: 'The data directory has transaction logs but no complete snapshot.',
-      remedy: `${RESYNC_STEPS} After an upgrade from 3.4, set snapshot.trust.empty=true instead. ${VOLUME_REPAIR_HINT}`,
-      changesData: true,
+      ...defineRebuild({
+        ...RESYNC,
+        before: 'After an upgrade from 3.4, only set snapshot.trust.empty=true.',
+      }),
     },
     {
       code: 'corrupt-snapshot',
       pattern: /Not able to find valid snapshots/.source,
       title: 'the snapshot is corrupt',
       cause: 'No snapshot in the data directory can be read.',
-      remedy: RESYNC,
-      changesData: true,
+      ...defineRebuild(RESYNC),
     },
     {
       code: 'corrupt-transaction-log',
@@ -171,8 +178,7 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       title: 'the transaction log is corrupt',
       cause:
         'A transaction log on the volume is damaged, for example by a full disk or a storage fault.',
-      remedy: RESYNC,
-      changesData: true,
+      ...defineRebuild(RESYNC),
     },
     {
       code: 'record-too-large',
@@ -180,16 +186,21 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       title: 'a record is larger than jute.maxbuffer',
       cause:
         'The data contains a record larger than jute.maxbuffer, or a corrupt file has a wrong record length.',
-      remedy: `Set -Djute.maxbuffer above the logged length on all members. The record may come from the leader, so this member's files are at fault only if it still logs "Unable to load database on disk". In that case check that the other members have a quorum, then move version-2 in its dataDir and dataLogDir to a backup folder and restart the pod. ${VOLUME_REPAIR_HINT}`,
-      changesData: true,
+      ...defineRebuild({
+        ...RESYNC,
+        before:
+          'Set -Djute.maxbuffer above the logged length on all members. The record may come from the leader, so continue only if this member then still logs "Unable to load database on disk".',
+      }),
     },
     {
       code: 'database-unreadable',
       pattern: /Unable to load database on disk/.source,
       title: 'the database on disk cannot be loaded',
       cause: 'A file in the data directory is damaged, or the server cannot read it.',
-      remedy: `Continue only if the exception shows a damaged file. ${RESYNC}`,
-      changesData: true,
+      ...defineRebuild({
+        ...RESYNC,
+        before: 'Continue only if the exception shows a damaged file.',
+      }),
     },
     // ZooKeeperServerMain logs the EOFException of FileHeader.deserialize without a file name.
     {
@@ -198,7 +209,7 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       context: /Unexpected exception, exiting abnormally/.source,
       title: 'a transaction log is empty or truncated',
       cause: 'A full disk or a crash can leave a transaction log without a header.',
-      remedy: `Back up dataDir and dataLogDir, and look for a log.* file of zero bytes in version-2. If the server has peers, check that they have a quorum. Then move only that empty file to a backup folder and restart the pod. If no file is empty, restore a backup. ${VOLUME_REPAIR_HINT}`,
+      remedy: `Back up dataDir and dataLogDir, and look for a log.* file of zero bytes in version-2. Move only that empty file to a backup folder and restart the pod, one member at a time. If no file is empty, restore a backup. ${VOLUME_REPAIR_HINT}`,
       changesData: true,
       suspected: true,
     },

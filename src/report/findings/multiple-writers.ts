@@ -1,5 +1,6 @@
 /** Detects servers that should be one ensemble, but accept writes independently of each other. */
 
+import type { ServerStatus } from '../../model/server-status.ts';
 import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
 import { isOneShotScan, type TrackedConditionKey } from '../../quorum/conditions.ts';
 import { actsAsLeader } from '../../quorum/ensemble/leaders.ts';
@@ -12,25 +13,51 @@ import type { FindingWithoutSeverity } from './finding.ts';
 
 const MAY_RUN_ALONE = 'If this server is meant to run alone, set --ensemble-size 1. Otherwise:';
 
+export const ABANDONED_PRIMARY_CAUSE =
+  'The other members are gone or cut off. They may have chosen another primary, or may do so when they return.';
+
 /** Lists the writers if there are several. `duplicate-leader` reports those that the sockets show as leaders. */
 function listRivalWriters({ view }: Evaluation): string[] {
   const writers = findRivalWriters([...view.reports], ([, report]) => report);
   return writers.every(([, report]) => actsAsLeader(report)) ? [] : writers.map(([name]) => name);
 }
 
-function isStandaloneMember({ observation, size }: Evaluation): boolean {
-  return getFreshServerStatus(observation)?.status.role === 'standalone' && (size ?? 1) > 1;
+/** What the test for a lone writer needs to know about a member besides its server's status. */
+interface WriterSituation {
+  /** The number of members that the ensemble should have. */
+  readonly size: number | null;
+  readonly isOutOfQuorum: boolean;
+  readonly hasHadPeers: boolean;
 }
 
-/** The first pod of a new ensemble is alone too, but it has never had a peer. */
-function isAbandonedPrimary({ observation, quorumStatus, history }: Evaluation): boolean {
-  const status = getFreshServerStatus(observation)?.status;
-  return (
-    quorumStatus.inQuorumByLinks.kind === 'out' &&
-    (history.everLinked || (status?.failover?.knownVoters ?? 1) > 1) &&
-    readWriterClaim(status).primaryOf !== undefined &&
-    status?.replication?.problem !== null
-  );
+/** Says how a server accepts writes that no other member receives, or returns null. `diagnose` applies this test too. */
+export function classifyLoneWriter(
+  status: ServerStatus | null | undefined,
+  { size, isOutOfQuorum, hasHadPeers }: WriterSituation,
+): 'standalone' | 'primary' | null {
+  if (status?.role === 'standalone') return (size ?? 1) > 1 ? 'standalone' : null;
+  // The first pod of a new ensemble is alone too, but it has never had a peer.
+  const isAbandoned = isOutOfQuorum && (hasHadPeers || (status?.failover?.knownVoters ?? 1) > 1);
+  const hasSyncedReplica = status?.replication?.problem === null;
+  return isAbandoned && readWriterClaim(status).primaryOf !== undefined && !hasSyncedReplica
+    ? 'primary'
+    : null;
+}
+
+function classifyOwnServer({ observation, size, quorumStatus, history }: Evaluation) {
+  return classifyLoneWriter(getFreshServerStatus(observation)?.status, {
+    size,
+    isOutOfQuorum: quorumStatus.inQuorumByLinks.kind === 'out',
+    hasHadPeers: history.everLinked,
+  });
+}
+
+function isStandaloneMember(evaluation: Evaluation): boolean {
+  return classifyOwnServer(evaluation) === 'standalone';
+}
+
+function isAbandonedPrimary(evaluation: Evaluation): boolean {
+  return classifyOwnServer(evaluation) === 'primary';
 }
 
 export function listMultipleWriterSymptoms(evaluation: Evaluation): TrackedConditionKey[] {
@@ -93,8 +120,7 @@ export function detectLoneWriter(evaluation: Evaluation): FindingWithoutSeverity
   return {
     ...common,
     evidence: ['server status: a primary without a synced replica'],
-    cause:
-      'The other members are gone or cut off. They may have chosen another primary, or may do so when they return.',
+    cause: ABANDONED_PRIMARY_CAUSE,
   };
 }
 

@@ -23,6 +23,7 @@ import { describeUnreadEnsemble, listSteadyMembers } from './ensemble-facts.ts';
 import {
   type EvaluatedMember,
   evaluateMemberQuorumState,
+  getDataRole,
   isFailing,
   isLeader,
   isMemberDown,
@@ -31,7 +32,7 @@ import {
 import { adaptMeshAdvice, describeMeshResources } from './mesh-advice.ts';
 import { listObservations } from './observations.ts';
 import { analyzeNetworkPaths } from './paths.ts';
-import { deferRepairsUntilBackup } from './plan.ts';
+import { buildPlan } from './plan.ts';
 import { adaptPolicyAdvice } from './policy-advice.ts';
 import type { DiagnosedMember, DiagnosedProblem, EnsembleDiagnosis, Health } from './schema.ts';
 import { joinSummary, type SummaryParts, summarizeDiagnosis } from './summary.ts';
@@ -123,6 +124,8 @@ export function analyzeEnsemble(evidence: ParsedEnsembleData): EnsembleAnalysis 
     clientServices,
     profile,
     hasQuorum,
+    isQuorumLost: ensemble?.verdict === 'broken' || members.every(isMemberDown),
+    hasPersistentVolumes: !hasPodWithoutVolume(evidence),
     voterList,
   };
   // Determine the health without logs and Kubernetes events, because these sources can explain a
@@ -135,9 +138,7 @@ export function analyzeEnsemble(evidence: ParsedEnsembleData): EnsembleAnalysis 
     .map((cause) => blameSidecarForPendingPod(cause, members, evidence))
     .map((cause) => adaptMeshAdvice(cause, meshResources, context));
   const causes =
-    health === 'healthy'
-      ? ranked
-      : deferRepairsUntilBackup(addChanges(ranked, context, evidence), context);
+    health === 'healthy' ? ranked : buildPlan(addChanges(ranked, context, evidence), context);
   const kinds = members.flatMap(({ report }) => report?.mesh.kind ?? []);
   if (meshResources?.isAmbient) kinds.push('istio-ambient');
   const summaryParts = summarizeDiagnosis({
@@ -178,6 +179,15 @@ export function analyzeEnsemble(evidence: ParsedEnsembleData): EnsembleAnalysis 
     failingMembers: members.filter((one) => isFailing(one, members)).map(({ name }) => name),
     splitBrain: findSplitBrain(context)[0] ?? null,
   };
+}
+
+/** The releases that saved no ages of pods did not save their volumes either. */
+function hasPodWithoutVolume({ members, changes }: ParsedEnsembleData): boolean {
+  return members.some(
+    ({ name, details }) =>
+      details.volumes === undefined &&
+      changes?.pods.some((pod) => pod.name === name && pod.ageMs !== null),
+  );
 }
 
 /**
@@ -293,9 +303,7 @@ function toDiagnosedMember(
     report,
     probe,
   } = member;
-  const dataRole = [member.server?.replication?.role, probe?.dataServer?.role].find(
-    (role) => role !== undefined && role !== 'unknown',
-  );
+  const dataRole = getDataRole(member);
   return {
     name,
     addresses,

@@ -62,6 +62,7 @@ import {
   mayDiscardWrites,
   rankCauses,
 } from './ranking.ts';
+import { assessRepairState, fitRemedyToState } from './repair-state.ts';
 import { findUnseenOutages, isIndependentOutage } from './reported-outages.ts';
 import type { DiagnosedProblem } from './schema.ts';
 import { putFailingMemberFirst, verifyCause } from './verify-causes.ts';
@@ -82,8 +83,9 @@ export function findRankedFailureCauses(
     podCauses,
     resources: [...resources, ...listPolicyDoubts(analysis)],
   };
+  const repair = assessRepairState(context);
   const candidates = addSidecarFindings(listCandidates(context), context).flatMap((candidate) => {
-    const cause = verifyCause(candidate.cause, context);
+    const cause = verifyCause(fitRemedyToState(candidate.cause, context, repair), context);
     return cause === null ? [] : { ...candidate, cause };
   });
   // The page has named this outage, so it leads among the observed causes.

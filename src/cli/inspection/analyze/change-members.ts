@@ -1,17 +1,22 @@
 /** Decides which members count as failing and as working if a change is suspected. */
+import { getStopRequirements } from '../../../collectors/server/stop-requirements.ts';
 import { hasRole } from '../../../problems/findings.ts';
+import type { RepairState } from '../../../problems/quorum-remedies.ts';
 import type { ChangeHistory } from '../collect/change-history.ts';
-import { isContainerFailing } from './containers.ts';
+import { findFailedDataServer, isContainerFailing } from './containers.ts';
 import {
   type AnalysisContext,
   type EvaluatedMember,
+  findServerContainerState,
+  getDataRole,
+  hasRunningPrimary,
   isInQuorum,
   isMemberDown,
   isMissedByLeader,
 } from './evaluate-member.ts';
 import { isConfirmedCause } from './observations.ts';
 import { failsOnlyInAdmittedSidecar } from './policy-advice.ts';
-import { isWarningOrCritical } from './ranking.ts';
+import { isOwnError, isWarningOrCritical } from './ranking.ts';
 import type { DiagnosedProblem } from './schema.ts';
 
 export type ComparedMember = ChangeHistory['pods'][number] & {
@@ -29,6 +34,14 @@ export type ComparedMember = ChangeHistory['pods'][number] & {
   /** How long the pod has been unready. Null if it is ready or does not exist. */
   readonly unreadyMs: number | null;
   readonly hasCrashed: boolean;
+  /** True if the pod crashes, or if a reported fault keeps it from starting. */
+  readonly cannotStart: boolean;
+  /** True if a container has run in the pod. */
+  readonly hasStarted: boolean;
+  /** True if the member fails by itself, and not only because the others have no quorum. */
+  readonly hasOwnFault: boolean;
+  /** True if the pod runs a data server whose latest writes may exist nowhere else. */
+  readonly mayHoldOnlyCopy: boolean;
   /** True if the running server has worked, so that neither its spec nor its configuration keeps it from joining. */
   readonly hasServerWorked: boolean;
   /** True if the server has worked, or if the pod ran for a long time before it failed. */
@@ -40,6 +53,8 @@ export interface ChangeContext {
   readonly members: readonly ComparedMember[];
   readonly namespace: string | null;
   readonly strategyPatch: string | undefined;
+  readonly repair: RepairState;
+  readonly hasPersistentVolumes: boolean;
 }
 
 /** A failure that begins later than this after a change is not attributed to it. */
@@ -60,10 +75,11 @@ const CRASH_LOOP_RESTARTS = 3;
 const SERVING_FAULT_CODES = ['pod-not-ready', 'sidecar-failing', 'data-server-down'];
 
 export function classifyMembers(
-  { members, voterList }: AnalysisContext,
+  context: AnalysisContext,
   { pods, set }: ChangeHistory,
   causes: readonly DiagnosedProblem[],
 ): ComparedMember[] {
+  const { members, voterList } = context;
   return members.map((member) => {
     const { name, phase, ready, restarts, details } = member;
     const pod = pods.find((one) => one.name === name);
@@ -85,6 +101,10 @@ export function classifyMembers(
       mayVote: isInQuorum(member) !== false || member.server?.state === 'serving',
       unreadyMs,
       hasCrashed: hasCrashed(member),
+      cannotStart: hasCrashed(member) || isStoppedByFault(member, own),
+      hasStarted: details.containers.some((one) => one.isRunning || one.lastExit !== null),
+      hasOwnFault: hasOwnFault(member, own),
+      mayHoldOnlyCopy: mayHoldOnlyCopy(member, context),
       hasServerWorked,
       hasWorked:
         hasServerWorked ||
@@ -93,6 +113,33 @@ export function classifyMembers(
           (ageMs ?? 0) - unreadyMs > RELATED_WITHIN_MS),
     };
   });
+}
+
+function isStoppedByFault(member: EvaluatedMember, causes: readonly DiagnosedProblem[]): boolean {
+  return member.phase !== 'Absent' && isMemberDown(member) && causes.some(namesFault);
+}
+
+function hasOwnFault(member: EvaluatedMember, causes: readonly DiagnosedProblem[]): boolean {
+  // Deleting such a pod does not replace it.
+  if (member.details.isTerminating || causes.some(({ code }) => code === 'node-not-ready'))
+    return false;
+  const isDown = isMemberDown(member) || findServerContainerState(member)?.isRunning === false;
+  return (
+    (isDown && hasCrashed(member)) ||
+    isStoppedByFault(member, causes) ||
+    causes.some((cause) => cause.code === 'hung' || isOwnError(cause, [member]))
+  );
+}
+
+/** A data server can keep its writes only in memory, and can run beside a voter that has failed. */
+function mayHoldOnlyCopy(member: EvaluatedMember, { members, profile }: AnalysisContext): boolean {
+  const { containers } = member.details;
+  if (getStopRequirements(profile).handover === 'never') return false;
+  const server =
+    containers.find(({ isDataServer }) => isDataServer) ??
+    containers.find(({ role }) => role === 'server');
+  if (!server?.isRunning || findFailedDataServer(containers) !== undefined) return false;
+  return getDataRole(member) !== 'replica' || !hasRunningPrimary(member, members);
 }
 
 function hasCrashed({ details }: EvaluatedMember): boolean {

@@ -11,7 +11,9 @@ import { type Change, findChanges } from './causes/change-causes.ts';
 import { advisesChangingData } from './causes/volume-causes.ts';
 import { type ChangeContext, classifyMembers } from './change-members.ts';
 import type { AnalysisContext } from './evaluate-member.ts';
+import { adviseReplacingOutdatedPods } from './pod-replacement.ts';
 import { classifyEvidence, isWarningOrCritical, shareMember } from './ranking.ts';
+import { assessRepairState } from './repair-state.ts';
 import type { DiagnosedProblem } from './schema.ts';
 
 const NETWORK_FIELDS = /^(?:labels|annotations|hostNetwork|initContainers|containers\[[^\]]*\]:)/;
@@ -51,7 +53,9 @@ export function addChanges(
   const { changes: history, namespace, strategyPatch } = collected;
   if (history === undefined) return ranked;
   const members = classifyMembers(analysis, history, ranked);
-  const context = { history, namespace, strategyPatch, members };
+  const { hasPersistentVolumes } = analysis;
+  const repair = assessRepairState(analysis);
+  const context = { history, namespace, strategyPatch, members, repair, hasPersistentVolumes };
   const changes = findChanges(context);
   const fault = ranked.find(
     (cause) =>
@@ -60,12 +64,12 @@ export function addChanges(
       cause.severity === 'critical' &&
       (hasRole(cause.code, 'cause') || cause.certainty === 'confirmed'),
   );
-  // If every pod with the change crashes, the change is the only lead to the origin of that fault.
+  // If no pod with the change can start, the change is the only lead to the origin of that fault.
   const isStrong = ({ problem, timing }: Change): boolean =>
     timing === 'separates' ||
     (timing === 'coincides' &&
       (fault === undefined ||
-        members.every(({ name, hasCrashed }) => hasCrashed || !problem.members.includes(name))));
+        members.every(({ name, cannotStart }) => cannotStart || !problem.members.includes(name))));
   const likely = changes.filter(
     (change) => isStrong(change) && !isUnrelated(change.problem, ranked),
   );
@@ -81,6 +85,10 @@ export function addChanges(
     likely.map(({ problem }) => problem),
     analysis,
     context,
+  ).map((cause, index) =>
+    index > 0 || isChange(cause) || classifyEvidence(cause, analysis) === 'data-risk'
+      ? cause
+      : adviseReplacingOutdatedPods(cause, context),
   );
   const position =
     withLikely.findLastIndex((cause) => isWarningOrCritical(cause) && !cause.follows) + 1;

@@ -1,10 +1,11 @@
 import type { DataReading } from '../../../model/data-readings.ts';
 import type { MemberReport, QueryResults } from '../../../model/evidence.ts';
+import type { LogSignature } from '../../../model/log-schema.ts';
 import type { Observation } from '../../../model/observation.ts';
 import type { Profile } from '../../../model/profile.ts';
 import { getQuorumPort } from '../../../model/profile.ts';
 import type { Report } from '../../../model/report.ts';
-import type { ServerStatus } from '../../../model/server-status.ts';
+import type { Replication, ServerStatus } from '../../../model/server-status.ts';
 import type { Ensemble, EvaluationSettings } from '../../../model/settings.ts';
 import { formatFourTuple, type Socket } from '../../../model/socket.ts';
 import { getProblemDefinition } from '../../../problems/findings.ts';
@@ -78,6 +79,8 @@ export interface ParsedMemberData extends PodStatusSummary {
   readonly divergenceLine: string | null;
   /** True if the pod's ordinal is outside the StatefulSet's `replicas`. */
   readonly isSurplus: boolean;
+  /** The member list in the pod's environment, arguments or ConfigMaps. */
+  readonly configuredMembers: CollectedPod['configuredMembers'];
   /** The member's own view of the membership, if it is known. */
   readonly list: MemberList | null;
   /**
@@ -150,6 +153,34 @@ export function findServerContainerState({
   details,
 }: ParsedMemberData): ContainerState | undefined {
   return details.containers.find(({ role }) => role === 'server');
+}
+
+/** Returns the role of the pod's data server, if that server replicates outside the quorum and its role is known. */
+export function getDataRole({ server, probe }: EvaluatedMember): Replication['role'] | undefined {
+  return [server?.replication?.role, probe?.dataServer?.role].find(
+    (role) => role !== undefined && role !== 'unknown',
+  );
+}
+
+/** Returns true if another pod runs the primary of this member's data. */
+export function hasRunningPrimary(
+  member: EvaluatedMember,
+  members: readonly EvaluatedMember[],
+): boolean {
+  return members.some(
+    (other) =>
+      other !== member &&
+      getDataRole(other) === 'primary' &&
+      other.server?.replication?.group === member.server?.replication?.group,
+  );
+}
+
+/** Returns the signature with this code if the log of one of the pod's servers matches it. */
+export function findLoggedSignature(
+  { log, dataLog }: EvaluatedMember,
+  code: string,
+): LogSignature | undefined {
+  return [log?.match?.signature, dataLog?.match?.signature].find((one) => one?.code === code);
 }
 
 /**
@@ -246,6 +277,10 @@ export interface AnalysisContext {
   readonly profile: Profile;
   /** True if a majority of the voters is known to be working. */
   readonly hasQuorum: boolean;
+  /** True if the ensemble is known to have no quorum. */
+  readonly isQuorumLost: boolean;
+  /** False if a pod is known to mount no storage that outlives it. */
+  readonly hasPersistentVolumes: boolean;
   /** The list that defines the quorum. Null if it is unknown. */
   readonly voterList: VoterList | null;
 }

@@ -1,20 +1,57 @@
 /** Reduces the remedies of a diagnosis to one plan, because steps for different causes can undo each other. */
 
 import { hasTrait } from '../../../problems/findings.ts';
+import { REPLACE_POD_ADVICE } from '../../../problems/remedy.ts';
+import { lacksVolume } from './causes/event-causes.ts';
+import { isQuotedError } from './causes/log-causes.ts';
+import { advisesChangingData } from './causes/volume-causes.ts';
 import { isChange } from './change-ranking.ts';
-import type { AnalysisContext } from './evaluate-member.ts';
-import { deferRemedy, isWarningOrCritical, mayDiscardWrites, shareMember } from './ranking.ts';
+import { type AnalysisContext, findLoggedSignature } from './evaluate-member.ts';
+import {
+  classifyEvidence,
+  deferRemedy,
+  isWarningOrCritical,
+  mayDiscardWrites,
+  shareMember,
+} from './ranking.ts';
 import type { DiagnosedProblem } from './schema.ts';
 
 /** Any repair that reconnects or restarts a member can discard the writes of one side, so the backup comes first. */
-export function deferRepairsUntilBackup(
+export function buildPlan(
   causes: readonly DiagnosedProblem[],
   context: AnalysisContext,
 ): readonly DiagnosedProblem[] {
   const risk = causes.find(mayDiscardWrites);
-  if (risk === undefined) return causes;
+  if (risk === undefined) return markIndependentCauses(causes, context);
   const others = causes.filter((cause) => cause !== risk);
   return [addRepair(risk, others, context), ...others.map((cause) => deferRemedy(cause, risk))];
+}
+
+/** The remedies of sidecars of any release arrive as text, so only the text shows that one contains a command. */
+const CHANGING_COMMAND =
+  /\bkubectl (?:-n \S+ )?(?:annotate|apply|create|delete|drain|edit|label|patch|rollout|scale|set)\b|\bquorum-probe (?:inject|rollout)\b/;
+
+/** Any ranking is sometimes wrong, so a later cause with evidence of its own keeps a harmless remedy. */
+function markIndependentCauses(
+  causes: readonly DiagnosedProblem[],
+  context: AnalysisContext,
+): readonly DiagnosedProblem[] {
+  const first = causes.find(isWarningOrCritical);
+  // The remedy for a risk to data forbids the restarts that the other remedies may advise.
+  if (first === undefined || classifyEvidence(first, context) === 'data-risk') return causes;
+  const isIndependent = (cause: DiagnosedProblem): boolean => {
+    const affected = context.members.filter(({ name }) => cause.members.includes(name));
+    const isQuoted =
+      isQuotedError(cause) || affected.some((one) => findLoggedSignature(one, cause.code));
+    const changesData = advisesChangingData(cause, context.profile) || affected.some(lacksVolume);
+    const hasCommand = cause.commands !== undefined || CHANGING_COMMAND.test(cause.remedy);
+    return (cause.certainty === 'confirmed' || isQuoted) && !changesData && !hasCommand;
+  };
+  return causes.map((cause) =>
+    cause !== first && isWarningOrCritical(cause) && !cause.follows && isIndependent(cause)
+      ? { ...cause, independent: true }
+      : cause,
+  );
 }
 
 /** A backup does not end the fault of a single writer, so its plan continues with the return of the others. */
@@ -44,9 +81,11 @@ export function selectPlan(causes: readonly DiagnosedProblem[]): DiagnosedProble
   const hasLedToFirst = isChange(next) && next.severity === 'critical' && shareMember(first, next);
   const isComplete = first.commands !== undefined || hasTrait(first.code, 'risks-data');
   if (!hasLedToFirst || isComplete || next.commands === undefined) return first;
+  // The rollback says itself which pods to delete.
+  const [repair = ''] = first.remedy.split(` ${REPLACE_POD_ADVICE}`, 1);
   return {
     ...first,
-    remedy: `${first.remedy} You can instead revert the change that ${next.code} shows below. ${next.remedy}`,
+    remedy: `${repair} You can instead revert the change that ${next.code} shows below. ${next.remedy}`,
     commands: next.commands,
   };
 }

@@ -1,10 +1,10 @@
 /** Explains how to repair a sidecar that an admission policy added, which no template change can do. */
 
 import { formatPolicyName } from '../../../problems/policy-command.ts';
+import { REPLACE_POD_ADVICE } from '../../../problems/remedy.ts';
 import { quoteShellArgument } from '../../../util/pure/shell.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
 import { CONTAINER_NAME } from '../../kubernetes/pods.ts';
-import { REPLACE_POD_ADVICE } from './causes/pod-causes.ts';
 import { isContainerFailing } from './containers.ts';
 import { type EvaluatedMember, findServerContainerState, isInQuorum } from './evaluate-member.ts';
 import type { DiagnosedProblem } from './schema.ts';

@@ -3,7 +3,15 @@
  * logged or inferred. `change-ranking.ts` adds the changes, of which those that only coincide in time come last.
  */
 import { hasRole, hasTrait } from '../../../problems/findings.ts';
-import { type AnalysisContext, isMemberDown } from './evaluate-member.ts';
+import { needsQuorum } from '../../../problems/quorum-remedies.ts';
+import {
+  type AnalysisContext,
+  type EvaluatedMember,
+  findLoggedSignature,
+  getDataRole,
+  isInQuorum,
+  isMemberDown,
+} from './evaluate-member.ts';
 import type { DiagnosedProblem } from './schema.ts';
 
 /** How the causes of a finder relate to the others. */
@@ -43,11 +51,52 @@ export function classifyEvidence(
   layer?: Layer,
 ): Evidence {
   const { code, severity, certainty } = cause;
-  if (mayDiscardWrites(cause) || hasTrait(code, 'risks-data')) return 'data-risk';
-  if (isOnlyLogged(cause, context)) return 'indirect';
+  if (mayDiscardWrites(cause)) return 'data-risk';
+  if (hasTrait(code, 'risks-data') && context.members.some(mayCommit)) return 'data-risk';
+  if (isOnlyLogged(cause, context) || (context.isQuorumLost && needsQuorum(code)))
+    return 'indirect';
   const isFault =
     hasRole(code, 'cause') || (hasRole(code, 'last-step') && certainty === 'confirmed');
   return layer === 'origin' || (isFault && severity === 'critical') ? 'observed' : 'indirect';
+}
+
+/** A member whose state is unknown may be a side that commits. */
+function mayCommit(member: EvaluatedMember): boolean {
+  return isInQuorum(member) !== false || getDataRole(member) === 'primary';
+}
+
+/** Returns true for a known error that a server has logged about itself, and from which it has not recovered. */
+export function isOwnError(cause: DiagnosedProblem, members: readonly EvaluatedMember[]): boolean {
+  const { code, severity, certainty, follows } = cause;
+  return (
+    severity === 'critical' &&
+    certainty === 'confirmed' &&
+    !follows &&
+    members.some((one) => cause.members.includes(one.name) && findLoggedSignature(one, code))
+  );
+}
+
+/** Returns true if the cause is concluded from effects that an error in the server would also have. */
+function isInference(cause: DiagnosedProblem): boolean {
+  return (
+    !mayDiscardWrites(cause) && (cause.certainty === 'suspected' || !hasRole(cause.code, 'cause'))
+  );
+}
+
+/** Moves the errors that the servers have logged themselves ahead of any inference about the same members. */
+function putOwnErrorsFirst(sorted: readonly Candidate[], context: AnalysisContext): Candidate[] {
+  const errors = sorted.filter(
+    ({ cause }) =>
+      isOwnError(cause, context.members) && !(context.isQuorumLost && needsQuorum(cause.code)),
+  );
+  return [
+    ...new Set(
+      sorted.flatMap((one) => [
+        ...errors.filter(({ cause }) => isInference(one.cause) && shareMember(cause, one.cause)),
+        one,
+      ]),
+    ),
+  ];
 }
 
 /** The log of a stopped server gives the reason for an observed exit, but a running server may have recovered. */
@@ -78,7 +127,10 @@ export function rankCauses(
         !found.some((other, at) => refutesGuess(other, one, at < index, context)),
     )
     .map((one) => (getRank(one) === 0 ? one : withdrawMisreading(one, found)));
-  const possible = candidates.filter(isPossibleRoot).sort((a, b) => getRank(a) - getRank(b));
+  const possible = putOwnErrorsFirst(
+    candidates.filter(isPossibleRoot).sort((a, b) => getRank(a) - getRank(b)),
+    context,
+  );
   const roots = possible.filter(
     (one, index) => getRank(one) === 0 || !isExplained(one, possible.slice(0, index), context),
   );

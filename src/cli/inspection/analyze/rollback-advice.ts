@@ -2,11 +2,14 @@
 import { quoteShellArgument } from '../../../util/pure/shell.ts';
 import type { ObjectOwner } from '../collect/change-history.ts';
 import type { ChangeContext, ComparedMember } from './change-members.ts';
-
-interface Advice {
-  readonly remedy: string;
-  readonly commands: readonly string[];
-}
+import {
+  type Advice,
+  adviseDeletion,
+  createStep,
+  formatNamespaceFlag,
+  joinSteps,
+  risksLastCopy,
+} from './pod-replacement.ts';
 
 /** Advises a return from the revision of the failing members to the revision `target`. */
 export function adviseRollback(
@@ -37,8 +40,8 @@ export function adviseRollback(
   const replacesVoter = members.some(
     ({ mayVote, isDown, revision }) => (mayVote || (isGuess && !isDown)) && revision !== target,
   );
-  if (replacesVoter && set.pauseCommand !== null) {
-    const text = `Set updateStrategy to OnDelete${set.owner ? ', also in its source,' : ''} until all pods work, because the rollback could otherwise stop a voter.`;
+  if ((replacesVoter || risksLastCopy(context)) && set.pauseCommand !== null) {
+    const text = `Set updateStrategy to OnDelete${set.owner ? ', also in its source,' : ''} until all pods work, because the rollback could otherwise ${replacesVoter ? 'stop a voter' : 'start several members without data'}.`;
     steps.unshift(createStep(text, set.pauseCommand));
   } else if (strategyPatch !== undefined && set.currentRevision !== target) {
     const text = 'Set a partition, so that a deleted pod gets the restored template.';
@@ -88,45 +91,4 @@ function adaptToOwner(step: Advice, owner: ObjectOwner | null): Advice {
       ? `Revert the change in Git and let ${owner.name} apply it, because ${owner.name} would overwrite a manual rollback.`
       : `Revert the change in ${owner.name}, because its operator would overwrite a manual rollback.`,
   );
-}
-
-/** The controller replaces no pod with OnDelete, and a rolling update waits for an unready pod. */
-function adviseDeletion(
-  context: ChangeContext,
-  failing: readonly ComparedMember[],
-  isGuess = false,
-): Advice {
-  const pods = failing.filter(({ exists }) => exists);
-  if (pods.length === 0) return createStep('The controller then creates the missing pod.');
-  if (isGuess) {
-    return createStep(
-      'Only the timing points to this change, so keep the pods until their logs or events confirm it. A pod gets the restored settings when it is replaced.',
-    );
-  }
-  if (pods.some(({ mayVote }) => mayVote)) {
-    return createStep(
-      'Then delete one failing pod at a time. Because it may still vote, do so only while all other members are in the quorum.',
-    );
-  }
-  return createStep(
-    `Then delete the failing ${pods.length === 1 ? 'pod' : 'pods'}, and restart no other member.`,
-    ...pods.map(
-      ({ name }) => `kubectl delete pod ${quoteShellArgument(name)}${formatNamespaceFlag(context)}`,
-    ),
-  );
-}
-
-function formatNamespaceFlag({ namespace }: ChangeContext): string {
-  return namespace === null ? '' : ` -n ${quoteShellArgument(namespace)}`;
-}
-
-function createStep(remedy: string, ...commands: string[]): Advice {
-  return { remedy, commands };
-}
-
-function joinSteps(...steps: Advice[]): Advice {
-  return {
-    remedy: steps.map(({ remedy }) => remedy).join(' '),
-    commands: steps.flatMap(({ commands }) => commands),
-  };
 }

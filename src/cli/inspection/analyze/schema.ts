@@ -44,6 +44,12 @@ const cause = z.strictObject({
     .describe(
       'The shell commands for the steps in `remedy`, in order. Run only those of one cause, and then run `diagnose` again.',
     ),
+  independent: z
+    .literal(true)
+    .optional()
+    .describe(
+      'Present for a later problem whose remedy you may follow without resolving the first one, because it has direct evidence and changes no data.',
+    ),
   evidence: texts.describe(
     'The sockets, log lines and other facts that show the problem. Each entry names the pod or object that it comes from.',
   ),

@@ -4,10 +4,10 @@ import {
   formatPolicyName,
   formatPolicyRemoval,
 } from '../../../problems/policy-command.ts';
+import { REPLACE_POD_ADVICE } from '../../../problems/remedy.ts';
 import { quoteShellArgument } from '../../../util/pure/shell.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
 import type { CollectedEnsembleData } from '../collect/collection.ts';
-import { REPLACE_POD_ADVICE } from './causes/pod-causes.ts';
 import type { EvaluatedMember } from './evaluate-member.ts';
 import type { DiagnosedProblem } from './schema.ts';
 

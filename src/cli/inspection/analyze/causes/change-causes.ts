@@ -207,8 +207,9 @@ function selectAffected(
     const sinceMs = changeAgeMs ?? ageMs;
     return sinceMs !== null && sinceMs - (unreadyMs ?? 0) <= RELATED_WITHIN_MS;
   });
-  // A server that still runs without the change, beside servers that crash with it, is a comparison too.
-  const isSeparated = others.length > 0 && soonAfter.every(({ hasCrashed }) => hasCrashed);
+  // A server that still runs without the change, beside pods that cannot start with it, is a comparison too.
+  const isSeparated =
+    others.length > 0 && soonAfter.every(({ cannotStart, exists }) => cannotStart || !exists);
   return { failing: soonAfter, timing: isSeparated ? 'separates' : 'coincides' };
 }
 

@@ -1,6 +1,7 @@
 /** Finds out why the members cannot resolve each other's names. */
 
 import { formatRemedy } from '../../../../problems/cause-remedies.ts';
+import { REPLACE_POD_ADVICE } from '../../../../problems/remedy.ts';
 import { joinWithAnd } from '../../../../util/terminal.ts';
 import {
   type CauseContext,
@@ -10,7 +11,7 @@ import {
 } from '../evaluate-member.ts';
 import { collectMembers } from '../ranking.ts';
 import type { DiagnosedProblem } from '../schema.ts';
-import { describeStrategyPatch, REPLACE_POD_ADVICE } from './pod-causes.ts';
+import { describeStrategyPatch } from './pod-causes.ts';
 
 export function isDnsError({ code }: Pick<DiagnosedProblem, 'code'>): boolean {
   return code === 'own-name-unresolved' || code === 'peer-name-unresolved';

@@ -1,4 +1,5 @@
 import { formatRemedy } from '../../../../problems/cause-remedies.ts';
+import { REPLACE_POD_ADVICE } from '../../../../problems/remedy.ts';
 import type { PodFailureDetails } from '../../collect/collection.ts';
 import {
   type EvaluatedMember,
@@ -78,7 +79,7 @@ const EVENT_RULES: readonly EventRule[] = [
     appliesTo: ({ node }) => node === null,
     title: 'the pod cannot be scheduled',
     cause: "No node satisfies the pod's resource requests, placement rules and volumes.",
-    remedy: formatRemedy('pod-unschedulable'),
+    remedy: `${formatRemedy('pod-unschedulable')} ${REPLACE_POD_ADVICE}`,
   },
   {
     code: 'pod-evicted',
@@ -152,6 +153,14 @@ function wasServerKilled(member: EvaluatedMember, event: string): boolean {
 
 function formatEvent({ reason, message }: PodEvent): string {
   return `${reason}: ${message}`;
+}
+
+const MISSING_VOLUME =
+  /^ProvisioningFailed:|^FailedCreate:.*create Claim|^FailedScheduling:.*(?: unbound .*PersistentVolumeClaims|persistent volumes to bind|persistentvolumeclaim \S+ (?:not found|is being deleted)|non-existent persistentvolume)/;
+
+/** Returns true if the pod waits for a volume that does not exist, so that it will start without data. */
+export function lacksVolume({ node, details }: EvaluatedMember): boolean {
+  return node === null && details.events.some((event) => MISSING_VOLUME.test(formatEvent(event)));
 }
 
 /** Returns true if an event can explain a failing pod. */

@@ -199,7 +199,7 @@ function explainFailedStart(
 }
 
 /** Returns true for an explanation that quotes a log line instead of naming a known error. */
-export function isQuotedError({ code }: MemberFailureExplanation): boolean {
+export function isQuotedError({ code }: Pick<DiagnosedProblem, 'code'>): boolean {
   return code === 'unrecognized-error' || code === 'start-failed';
 }
 

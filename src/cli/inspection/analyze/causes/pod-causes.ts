@@ -1,5 +1,7 @@
+import { isReadable } from '../../../../model/server-status.ts';
 import { formatRemedy } from '../../../../problems/cause-remedies.ts';
 import { hasTrait } from '../../../../problems/findings.ts';
+import { REPLACE_POD_ADVICE } from '../../../../problems/remedy.ts';
 import { quoteShellArgument } from '../../../../util/pure/shell.ts';
 import { joinWithAnd } from '../../../../util/terminal.ts';
 import type { ContainerState } from '../../collect/collection.ts';
@@ -74,7 +76,9 @@ function explainReturnedCommand(
   const hasReturned = server?.isRunning === false && server.lastExit?.reason === 'Completed';
   const hasOtherReason =
     fromLog?.follows === false || log?.tail?.some((line) => SIGNAL_RECEIVED.test(line));
-  if (!hasReturned || restarts === 0 || hasOtherReason) return null;
+  // A container ends before a server in its background could join or answer.
+  const hasRun = log?.state === 'joined' || isReadable(member.server ?? undefined);
+  if (!hasReturned || restarts === 0 || hasOtherReason || hasRun) return null;
   return {
     member: name,
     code: 'command-returns',
@@ -245,13 +249,6 @@ export function explainContainer(
   }
   return null;
 }
-
-/**
- * Advice that follows every fix to the pod template. The user must delete the pods, because the
- * StatefulSet controller does not replace an unready pod when its template changes.
- */
-export const REPLACE_POD_ADVICE =
-  'After a change to the template, delete the failing pods one at a time, lowest ordinal first, and wait until each has rejoined.';
 
 /** Completes the advice to delete pods if the controller could recreate them from the old template. */
 export function addStrategyPatch(

@@ -1,4 +1,5 @@
 /** Finds a StatefulSet whose replicas were changed without the servers' voter list. */
+import { getFirstDnsLabel } from '../../../../model/member-names.ts';
 import { formatRemedy } from '../../../../problems/cause-remedies.ts';
 import { quoteShellArgument } from '../../../../util/pure/shell.ts';
 import { joinWithAnd } from '../../../../util/terminal.ts';
@@ -8,6 +9,7 @@ import { hasExitedWithError } from '../containers.ts';
 import {
   type AnalysisContext,
   createDiagnosedProblem,
+  type EvaluatedMember,
   isInQuorum,
   isLeader,
 } from '../evaluate-member.ts';
@@ -52,7 +54,7 @@ export function findScaledDownVoters(context: AnalysisContext): DiagnosedProblem
         'The StatefulSet was scaled to fewer replicas than there are configured voters, so the removed pods count as failed voters.',
       cause:
         "kubectl scale does not change the servers' voter list. Pods whose readiness comes from quorum-probe may also stay ready without a quorum, because the sidecar expects the missing pods to return.",
-      ...adviseScaling('scaled-below-voters', first, replicas + removed.length, context),
+      ...adviseScalingUp(first, replicas, removed.length, context),
       evidence: [...new Set(lists.map((list) => `voters: ${formatVoters(list)}`))],
     }),
   ];
@@ -74,6 +76,7 @@ export function findUnlistedPods(context: AnalysisContext): DiagnosedProblem[] {
     added.some((member) => isInQuorum(member) !== false);
   const isOneSet = new Set(members.map(({ name }) => removeOrdinal(name))).size === 1;
   if (size === 0 || exiting === undefined || exiting.isSurplus || mayVote || !isOneSet) return [];
+  if (!hasGrown(exiting, context)) return [];
   const names = listNames(added);
   return [
     createDiagnosedProblem({
@@ -87,6 +90,39 @@ export function findUnlistedPods(context: AnalysisContext): DiagnosedProblem[] {
       evidence: [...new Set(lists.map((list) => `voters: ${formatVoters(list)}`))],
     }),
   ];
+}
+
+/**
+ * Returns true if a list that only a person edits lacks the pod. A list that the servers maintain proves
+ * no scale-up, because it also drops a member that has left or was removed.
+ */
+function hasGrown(added: EvaluatedMember, { members, profile }: AnalysisContext): boolean {
+  const isDynamic =
+    profile.quorum.kind !== 'hub' || members.some(({ server }) => server?.isMemberListDynamic);
+  if (!isDynamic) return true;
+  const configured = added.configuredMembers?.flatMap(({ hosts }) => hosts.map(getFirstDnsLabel));
+  return configured?.includes(members[0]?.name ?? '') === true && !configured.includes(added.name);
+}
+
+/** The removed pods return without data if their volumes are gone, and must then not return together. */
+function adviseScalingUp(
+  pod: string,
+  replicas: number,
+  missing: number,
+  context: AnalysisContext,
+): Pick<DiagnosedProblem, 'remedy' | 'commands'> {
+  const code = 'scaled-below-voters';
+  const advice = adviseScaling(code, pod, replicas + missing, context);
+  if (context.hasQuorum || missing === 1) return advice;
+  const steps =
+    'back up the remaining members, and add one replica at a time, because members without data could form a majority.';
+  if (context.hasPersistentVolumes)
+    return {
+      ...advice,
+      remedy: `${advice.remedy} If kubectl get pvc lacks the claims of the removed pods, ${steps}`,
+    };
+  const next = adviseScaling(code, pod, replicas + 1, context);
+  return { ...next, remedy: `The pods have no persistent volume, so ${steps} ${next.remedy}` };
 }
 
 function adviseScaling(

@@ -8,12 +8,17 @@ import {
   readWriterClaim,
   type WriterClaim,
 } from '../../../../quorum/local/rival-writers.ts';
+import {
+  ABANDONED_PRIMARY_CAUSE,
+  classifyLoneWriter,
+} from '../../../../report/findings/multiple-writers.ts';
 import { joinWithAnd } from '../../../../util/terminal.ts';
 import {
   type AnalysisContext,
   type CauseContext,
   createDiagnosedProblem,
   type EvaluatedMember,
+  isInQuorum,
   isLeader,
 } from '../evaluate-member.ts';
 import { mayDiscardWrites } from '../ranking.ts';
@@ -108,21 +113,33 @@ function findSeveralStandalones(
   ];
 }
 
-/** Reports one of several members that runs standalone. Its log shows that only until the lines of its start are gone. */
+/** Reports a member that accepts writes alone. The log of a standalone server shows that only until the lines of its start are gone. */
 export function findLoneWriter({ members, podCauses }: CauseContext): DiagnosedProblem[] {
-  const names = members
-    .filter((member) => member.server?.role === 'standalone' && getWriterClaim(member).primary)
-    .map(({ name }) => name);
-  if (names.length === 0 || members.length === 1 || podCauses.some(mayDiscardWrites)) return [];
+  const writers = members.filter((member) => {
+    const { primary, primaryOf } = getWriterClaim(member);
+    const situation = {
+      size: members.length,
+      isOutOfQuorum: isInQuorum(member) === false,
+      hasHadPeers: typeof member.sidecarState?.lastHealthyFrom === 'string',
+    };
+    return (primary || primaryOf) && classifyLoneWriter(member.server, situation) !== null;
+  });
+  const [first] = writers;
+  if (first === undefined || podCauses.some(mayDiscardWrites)) return [];
+  const names = writers.map(({ name }) => name);
+  const isStandalone = first.server?.role === 'standalone';
+  const state = isStandalone ? 'runs standalone' : 'is a primary without a synced replica';
   return [
     createDiagnosedProblem({
       code: 'accepts-writes-alone',
       members: names,
       headline: `the server in ${joinWithAnd(names)} accepts writes alone; back it up before it joins the others`,
-      summary: `The server in ${joinWithAnd(names)} runs standalone, although it should be one of ${members.length} members.`,
-      cause: "The server's configuration lists no other member.",
+      summary: `The server in ${joinWithAnd(names)} ${state}, although it should be one of ${members.length} members.`,
+      cause: isStandalone
+        ? "The server's configuration lists no other member."
+        : ABANDONED_PRIMARY_CAUSE,
       remedy: formatFindingRemedy('accepts-writes-alone'),
-      evidence: names.map((name) => `${name}: the server reports that it runs standalone`),
+      evidence: names.map((name) => `${name}: the server reports that it ${state}`),
     }),
   ];
 }

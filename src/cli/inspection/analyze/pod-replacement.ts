@@ -1,0 +1,132 @@
+/** Decides which failing pods may be deleted, so that they return with corrected settings. */
+import { adviseBackup } from '../../../problems/quorum-remedies.ts';
+import { REPLACE_POD_ADVICE } from '../../../problems/remedy.ts';
+import { quoteShellArgument } from '../../../util/pure/shell.ts';
+import { joinWithAnd } from '../../../util/terminal.ts';
+import type { ChangeContext, ComparedMember } from './change-members.ts';
+import type { DiagnosedProblem } from './schema.ts';
+
+export interface Advice {
+  readonly remedy: string;
+  readonly commands: readonly string[];
+}
+
+/**
+ * Advises deleting the failing pods. The controller replaces no pod with OnDelete, and a rolling update
+ * waits for an unready pod. If the change is only a guess, a pod without a fault of its own is kept.
+ */
+export function adviseDeletion(
+  context: ChangeContext,
+  failing: readonly ComparedMember[],
+  isGuess = false,
+): Advice {
+  const pods = failing.filter(({ exists }) => exists);
+  if (pods.length === 0) return createStep('The controller then creates the missing pod.');
+  const faulty = isGuess ? pods.filter(({ hasOwnFault }) => hasOwnFault) : pods;
+  if (faulty.length === 0) {
+    return createStep(
+      'Only the timing points to this change, so keep the pods until their logs or events confirm it. A pod gets the restored settings when it is replaced.',
+    );
+  }
+  const deletable = selectDeletable(context, faulty);
+  if (deletable.length === 0) return createStep(describeKeptPods(context, faulty));
+  const isComplete = deletable.length === pods.length;
+  const subject = isComplete
+    ? `the failing ${pods.length === 1 ? 'pod' : 'pods'}`
+    : `only ${joinNames(deletable)}`;
+  const backup = risksLastCopy(context) ? `${adviseBackup(context.repair)} ` : '';
+  return createStep(
+    `${backup}Then delete ${subject}, and restart no other member.${isComplete ? '' : ' Run diagnose again afterwards.'}`,
+    ...deletable.map(
+      ({ name }) => `kubectl delete pod ${quoteShellArgument(name)}${formatNamespaceFlag(context)}`,
+    ),
+  );
+}
+
+/** Returns true if a deleted pod returns without data, while no quorum holds another copy. */
+export function risksLastCopy({ repair, hasPersistentVolumes }: ChangeContext): boolean {
+  return repair.quorum !== 'present' && !hasPersistentVolumes;
+}
+
+function selectDeletable(
+  context: ChangeContext,
+  pods: readonly ComparedMember[],
+): readonly ComparedMember[] {
+  const idle = pods.filter(({ mayVote, mayHoldOnlyCopy }) => !mayVote && !mayHoldOnlyCopy);
+  if (!risksLastCopy(context)) return idle;
+  // Only one member without data may start at a time, and only beside one that has the data.
+  const { intact, hasRunningMajority } = context.repair;
+  if (intact.length === 0) return idle.filter(({ hasStarted }) => !hasStarted).slice(0, 1);
+  return hasRunningMajority ? [] : idle.filter(({ name }) => !intact.includes(name)).slice(0, 1);
+}
+
+function describeKeptPods({ repair }: ChangeContext, pods: readonly ComparedMember[]): string {
+  const withData = pods.filter(({ mayVote, mayHoldOnlyCopy }) => mayHoldOnlyCopy || !mayVote);
+  if (withData.length > 0)
+    return `Do not delete ${joinNames(withData)} before you have a backup, because a deleted pod could take the only copy of its data with it.`;
+  return repair.quorum === 'lost'
+    ? `Keep ${joinNames(pods)} for now, because the next quorum may need every running voter. Run diagnose again after a minute.`
+    : 'Then delete one failing pod at a time. Because it may still vote, do so only while all other members are in the quorum.';
+}
+
+/**
+ * Continues a repair that has changed the template: if a pod of this cause fails with an earlier template,
+ * the next step is to replace it. The other failing pods are included, because with OrderedReady the
+ * controller recreates a pod only after those before it are ready.
+ */
+export function adviseReplacingOutdatedPods(
+  cause: DiagnosedProblem,
+  context: ChangeContext,
+): DiagnosedProblem {
+  const { history, members, strategyPatch } = context;
+  const current = history.set?.updateRevision;
+  const listChangedFields = ({ revision }: ComparedMember) =>
+    history.comparisons.find(({ from, to }) => from === revision && to === current)?.fields ?? [];
+  const faulty = members.filter(({ exists, hasOwnFault }) => exists && hasOwnFault);
+  const outdated = faulty.filter((member) => listChangedFields(member).length > 0);
+  const named = outdated.find(({ name }) => cause.members.includes(name));
+  // A pod that fails with the current template in the same way shows that this template is no repair.
+  const isTemplateFaulty = faulty.some(
+    ({ name, revision }) => revision === current && cause.members.includes(name),
+  );
+  if (named === undefined || isTemplateFaulty || cause.commands !== undefined) return cause;
+  const deletion = adviseDeletion(context, outdated);
+  const fields = listChangedFields(named).map((line) => line.split(': ', 1)[0] ?? line);
+  const changes = fields.length > 2 ? `${fields[0]} and further fields` : joinWithAnd(fields);
+  const needsPatch = strategyPatch !== undefined && history.set?.currentRevision !== current;
+  const advice = joinSteps(
+    createStep(
+      `${joinNames(outdated)} still ${outdated.length === 1 ? 'has' : 'have'} an earlier template. Check that the current one, which changes ${changes}, is correct.`,
+    ),
+    ...(needsPatch && deletion.commands.length > 0
+      ? [createStep('Set a partition, so that a deleted pod gets it.', strategyPatch)]
+      : []),
+    deletion,
+    // The user has already followed a remedy that asks for a change to the template.
+    createStep(
+      cause.remedy.includes(REPLACE_POD_ADVICE) && deletion.commands.length > 0
+        ? 'If a new pod fails too, run diagnose again.'
+        : `If the new template does not repair the fault, continue as follows. ${cause.remedy}`,
+    ),
+  );
+  return advice.commands.length > 0 ? { ...cause, ...advice } : { ...cause, remedy: advice.remedy };
+}
+
+function joinNames(members: readonly ComparedMember[]): string {
+  return joinWithAnd(members.map(({ name }) => name));
+}
+
+export function formatNamespaceFlag({ namespace }: ChangeContext): string {
+  return namespace === null ? '' : ` -n ${quoteShellArgument(namespace)}`;
+}
+
+export function createStep(remedy: string, ...commands: string[]): Advice {
+  return { remedy, commands };
+}
+
+export function joinSteps(...steps: Advice[]): Advice {
+  return {
+    remedy: steps.map(({ remedy }) => remedy).join(' '),
+    commands: steps.flatMap(({ commands }) => commands),
+  };
+}

@@ -1,0 +1,138 @@
+/** Finds out which members still have their data, and fits each remedy to that state. */
+import { getStopRequirements } from '../../../collectors/server/stop-requirements.ts';
+import type { LogSignature } from '../../../model/log-schema.ts';
+import { hasTrait } from '../../../problems/findings.ts';
+import {
+  adviseBackup,
+  adviseEmptyMember,
+  adviseRebuild,
+  adviseSuspectedRebuild,
+  findRemedyWithoutQuorum,
+  type RepairState,
+} from '../../../problems/quorum-remedies.ts';
+import { getMajority } from '../../../quorum/ensemble/voter-list.ts';
+import { computeMajorityThreshold } from '../../../quorum/members/resolve-members.ts';
+import { joinWithAnd } from '../../../util/terminal.ts';
+import { lacksVolume } from './causes/event-causes.ts';
+import { findFailedDataServer } from './containers.ts';
+import {
+  type AnalysisContext,
+  type EvaluatedMember,
+  findLoggedSignature,
+  getDataRole,
+  hasRunningPrimary,
+  isInQuorum,
+  isMemberDown,
+} from './evaluate-member.ts';
+import type { DiagnosedProblem } from './schema.ts';
+
+export function assessRepairState(context: AnalysisContext): RepairState {
+  const { members, profile, voterList, hasQuorum, isQuorumLost } = context;
+  const isDataInVote = getStopRequirements(profile).dataCheck === 'vote';
+  // A member without a vote cannot lead, so the others would not copy its data.
+  const undamaged = members
+    .filter(({ name }) => !isDataInVote || (voterList?.voters.includes(name) ?? true))
+    .filter((member) => !hasLostData(member, context));
+  const running = undamaged.filter(isRunning);
+  const confirmed = running.filter(hasShownData);
+  const majority = voterList ? getMajority(voterList) : computeMajorityThreshold(members.length);
+  return {
+    quorum: hasQuorum ? 'present' : isQuorumLost ? 'lost' : 'unknown',
+    intact: listNames(isDataInVote && confirmed.length > 0 ? confirmed : running),
+    isDataConfirmed: isDataInVote ? confirmed.length > 0 : confirmed.length === running.length,
+    stopped: listNames(undamaged.filter((member) => !isRunning(member))),
+    orphanedReplicas: listNames(
+      running.filter(
+        (one) => one.server?.replication?.role === 'replica' && !hasRunningPrimary(one, members),
+      ),
+    ),
+    hasRunningMajority: isDataInVote && running.length >= majority,
+  };
+}
+
+function hasLostData(member: EvaluatedMember, context: AnalysisContext): boolean {
+  const isDamaged = [member.log, member.dataLog].some((log) => {
+    const signature = log?.match?.signature;
+    return signature?.rebuild !== undefined && !signature.suspected;
+  });
+  const isGone = member.phase === 'Absent' || member.node === null;
+  return (
+    (isDamaged && (isInQuorum(member) !== true || !isRunning(member))) ||
+    lacksVolume(member) ||
+    getDataRole(member) === 'unassigned' ||
+    (isGone && !context.hasPersistentVolumes)
+  );
+}
+
+function isRunning(member: EvaluatedMember): boolean {
+  return (
+    (member.report ?? member.probe) !== null &&
+    !isMemberDown(member) &&
+    findFailedDataServer(member.details.containers) === undefined
+  );
+}
+
+/** A server that has restarted since it last worked may have started on an emptied volume. */
+function hasShownData(member: EvaluatedMember): boolean {
+  const hasWorked = typeof member.sidecarState?.lastHealthyFrom === 'string';
+  return isInQuorum(member) === true || (hasWorked && member.restarts === 0);
+}
+
+function listNames(members: readonly EvaluatedMember[]): string[] {
+  return members.map(({ name }) => name);
+}
+
+/** Returns the cause with a remedy that is possible and safe in the ensemble's present state. */
+export function fitRemedyToState(
+  cause: DiagnosedProblem,
+  context: AnalysisContext,
+  state: RepairState,
+): DiagnosedProblem {
+  const affected = context.members.filter(({ name }) => cause.members.includes(name));
+  const [signature] = affected.flatMap((member) => findLoggedSignature(member, cause.code) ?? []);
+  const replacement = state.quorum === 'lost' ? findRemedyWithoutQuorum(cause.code) : undefined;
+  if (replacement !== undefined) return { ...cause, remedy: replacement };
+  if (signature?.rebuild !== undefined) {
+    const remedy = signature.suspected
+      ? adviseSuspectedRebuild(signature.rebuild, state)
+      : adviseRebuild(signature.rebuild, cause.members, state);
+    return { ...cause, remedy };
+  }
+  if (state.quorum === 'present') return cause;
+  const withoutVolume = affected.find(lacksVolume);
+  if (withoutVolume !== undefined && !cause.follows && cause.code !== 'member-down')
+    return { ...cause, remedy: adviseNewVolume(cause.remedy, withoutVolume.name, state) };
+  return state.quorum === 'lost' && !context.hasPersistentVolumes && startsNewPods(cause, signature)
+    ? { ...cause, remedy: `${describeEphemeralData(state)} ${cause.remedy}` }
+    : cause;
+}
+
+/** The usual remedy gives all waiting pods a volume at once, and each new volume is empty. */
+function adviseNewVolume(usual: string, member: string, state: RepairState): string {
+  if (state.intact.length === 0) {
+    const stopped =
+      state.stopped.length === 0
+        ? 'restore the volumes from a backup'
+        : `bring back ${joinWithAnd(state.stopped)} or restore the volumes from a backup`;
+    return `${usual} No running member has data, so unless the ensemble is new, first ${stopped}. Members with new volumes would start an empty ensemble.`;
+  }
+  const steps =
+    "give its claim the pod's original volume if that still exists. Otherwise bind one new volume to that claim, or recreate the claim under the same name with a storage class that works. Do not yet repair a class, a provisioner or a quota that would give the other pods new volumes too.";
+  return adviseEmptyMember(member, steps, '', state);
+}
+
+/** Returns true if the remedy deletes pods, or lets pods start that have never run. */
+function startsNewPods({ code }: DiagnosedProblem, signature: LogSignature | undefined): boolean {
+  return (
+    hasTrait(code, 'changes-template') ||
+    hasTrait(code, 'starts-new-pods') ||
+    (signature !== undefined && !signature.symptom)
+  );
+}
+
+function describeEphemeralData(state: RepairState): string {
+  const risk = 'The pods have no persistent volume, so a new pod starts without data.';
+  return state.intact.length === 0
+    ? `${risk} If the ensemble has held data, copy it out of the pods before you delete one.`
+    : `${risk} ${adviseBackup(state)} Let one new pod at a time start and rejoin, because members without data could form a majority.`;
+}

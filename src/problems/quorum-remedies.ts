@@ -1,0 +1,164 @@
+/**
+ * The remedies that depend on whether the ensemble has a quorum. With one, a damaged member can discard its
+ * data and copy it again. Without one, members without data could form a majority and erase the last copy.
+ */
+import { formatNameList } from '../util/pure/lists.ts';
+import { VOLUME_REPAIR_HINT } from './volume-repair.ts';
+
+/** The parts of a remedy that discards a member's data. `model/log-schema.ts` describes them. */
+export interface Rebuild {
+  readonly before?: string | undefined;
+  readonly quorumCheck: string;
+  readonly steps: string;
+  readonly stepsWithoutQuorum?: string | undefined;
+  readonly recovery: string;
+}
+
+/** What the evidence shows about the copies of the data. */
+export interface RepairState {
+  readonly quorum: 'present' | 'lost' | 'unknown';
+  /** The running members whose data shows no damage. */
+  readonly intact: readonly string[];
+  /** False if the members in `intact` may have started on an empty volume. */
+  readonly isDataConfirmed: boolean;
+  /** The members that do not run, although nothing shows that they have lost their data. */
+  readonly stopped: readonly string[];
+  /** The running replicas whose primary does not run. */
+  readonly orphanedReplicas: readonly string[];
+  /** True if the undamaged members that run are already enough for a quorum. */
+  readonly hasRunningMajority: boolean;
+}
+
+const RESTORE_QUORUM_FIRST =
+  'This repair needs a quorum. First bring back the other members with their volumes, and then run diagnose again.';
+
+/** The remedies that replace those which presuppose a quorum, a leader or a spare voter. */
+const REMEDIES_WITHOUT_QUORUM: ReadonlyMap<string, string> = new Map([
+  ['quota-exceeded', RESTORE_QUORUM_FIRST],
+  ['member-removed', RESTORE_QUORUM_FIRST],
+  ['reconfig-without-quorum', RESTORE_QUORUM_FIRST],
+  [
+    'initial-cluster-mismatch',
+    'Give this member the peer addresses that the other members have registered. Add and remove no member until the quorum is back.',
+  ],
+  [
+    'voter-lists-differ',
+    'Restore the voter list with which the ensemble last worked. Then restart the members that have another list, one at a time and with their volumes.',
+  ],
+  [
+    'data-diverged',
+    'Back up the data of all members, and move none of it yet. Bring back the failed members with their volumes, and then run diagnose again.',
+  ],
+  [
+    'stale-peer-address',
+    "Compare the addresses with the output of kubectl get pod -o wide, and correct --members if it is wrong. If this member's server keeps using an old address, restart only that server, with its volume.",
+  ],
+  [
+    'certificate-expiring',
+    'Renew the certificate now. With cert-manager, kubectl describe certificate shows why the renewal fails. If the servers reject an expired certificate, restart them one at a time afterwards, with their volumes.',
+  ],
+  [
+    'claim-being-deleted',
+    'Delete none of these pods, because each would return without its data. Take a backup, and set persistentVolumeReclaimPolicy: Retain on the volumes. Replace the pods only after the quorum is back.',
+  ],
+  [
+    'parallel-gated-set',
+    "Set the StatefulSet's updateStrategy to OnDelete, so that Kubernetes replaces no running member. Update the other pods only after the quorum is back.",
+  ],
+  ['pods-outdated', 'Replace no running member until the quorum is back.'],
+]);
+
+export function findRemedyWithoutQuorum(code: string): string | undefined {
+  return REMEDIES_WITHOUT_QUORUM.get(code);
+}
+
+/** Returns true if nothing can be done about the problem until another repair has restored the quorum. */
+export function needsQuorum(code: string): boolean {
+  return findRemedyWithoutQuorum(code) === RESTORE_QUORUM_FIRST;
+}
+
+/** Describes a rebuild for a reader who must find out the state, as with `explain` and `diagnose --log`. */
+export function describeRebuild(rebuild: Rebuild): string {
+  const { before, quorumCheck, steps, stepsWithoutQuorum, recovery } = rebuild;
+  return joinSentences(
+    before,
+    `First check whether the other members have a quorum: ${quorumCheck}. If they do, ${steps}`,
+    'Without a quorum, first back up a member whose data is intact, and keep it running.',
+    `Then repair only one member${stepsWithoutQuorum === undefined ? ' in the same way.' : `: ${stepsWithoutQuorum}`}`,
+    'Wait until it has rejoined before you repair the next one, because members without data must never form a majority.',
+    `If no member has intact data, empty none of them. ${recovery}`,
+    VOLUME_REPAIR_HINT,
+  );
+}
+
+/** Describes the next step of a rebuild of the `damaged` members. */
+export function adviseRebuild(
+  rebuild: Rebuild,
+  damaged: readonly string[],
+  state: RepairState,
+): string {
+  const [first, ...others] = damaged;
+  if (state.quorum === 'unknown' || first === undefined) return describeRebuild(rebuild);
+  const { before, steps, stepsWithoutQuorum = steps, recovery } = rebuild;
+  const repair = state.quorum === 'present' ? steps : stepsWithoutQuorum;
+  const advice =
+    state.quorum === 'present' && state.intact.length > 0
+      ? `The other members have a quorum, so repair ${first}: ${repair}${others.length === 0 ? '' : ' Wait until it has rejoined, and then run diagnose again.'}`
+      : adviseEmptyMember(first, repair, recovery, state);
+  return joinSentences(before, advice, VOLUME_REPAIR_HINT);
+}
+
+/** Describes a rebuild for an error that the healthy side of a conflict logs too. */
+export function adviseSuspectedRebuild(rebuild: Rebuild, { quorum }: RepairState): string {
+  if (quorum === 'unknown') return describeRebuild(rebuild);
+  const { before, steps, recovery } = rebuild;
+  const advice =
+    quorum === 'present'
+      ? `The other members have a quorum, so repair only the faulty member: ${steps}`
+      : `There is no quorum, and nothing shows which members have your data, so empty none of them. Back up every volume, and check that each pod mounts its original one. If the members still cannot agree, recover from the copy that has your data. ${recovery}`;
+  return joinSentences(before, advice, VOLUME_REPAIR_HINT);
+}
+
+/**
+ * Advises the one step with which a member may start without data while there is no quorum. That step
+ * is offered only while the running members are a minority and include one with data, so the members
+ * without data remain a minority too.
+ */
+export function adviseEmptyMember(
+  member: string,
+  steps: string,
+  recovery: string,
+  state: RepairState,
+): string {
+  const { intact, stopped, orphanedReplicas, hasRunningMajority } = state;
+  const names = formatNameList(intact);
+  if (intact.length === 0) {
+    return stopped.length > 0
+      ? `No running member has intact data, so empty no member. First bring back ${formatNameList(stopped)}, which may have the only intact copy, and then run diagnose again. If that is impossible, back up every volume. ${recovery}`
+      : `No member has intact data, so empty none of them. Back up every volume. ${recovery}`;
+  }
+  if (hasRunningMajority)
+    return `Back up the data of ${names}, and empty no member yet. The running members are enough for a quorum, and one of them may be without data already. Run diagnose again after a minute, and if they still have no quorum, repair what keeps them apart.`;
+  return joinSentences(
+    adviseBackup(state),
+    stopped.length > 0
+      ? `Bring back ${formatNameList(stopped)} if you can, because a stopped member may have newer writes.`
+      : undefined,
+    orphanedReplicas.length > 0
+      ? `The replicas in ${formatNameList(orphanedReplicas)} have no running primary.`
+      : undefined,
+    `Then repair only ${member}: ${steps}`,
+    `Run diagnose again before you repair another member, because members without data could outvote ${names}. A write that only the failed members had is lost.`,
+  );
+}
+
+export function adviseBackup({ intact, isDataConfirmed }: RepairState): string {
+  const names = formatNameList(intact);
+  return isDataConfirmed
+    ? `The data of ${names} is intact, so back it up first, and keep ${names} running.`
+    : `The data of ${names} seems intact. Back it up first, keep ${names} running, and continue only if that data is not empty.`;
+}
+
+function joinSentences(...sentences: readonly (string | undefined)[]): string {
+  return sentences.filter((one) => one !== undefined).join(' ');
+}
