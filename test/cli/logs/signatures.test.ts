@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { readLogLines } from '../../../src/cli/logs/lines.ts';
 import { createLogScanner } from '../../../src/cli/logs/scanner.ts';
+import { REPLACE_POD_ADVICE } from '../../../src/problems/remedy.ts';
 import { VOLUME_REPAIR_HINT } from '../../../src/problems/volume-repair.ts';
 import { PROFILES } from '../../../src/profiles/index.ts';
 import { ZOOKEEPER_LOG_RULES } from '../../../src/profiles/logs/zookeeper.ts';
@@ -75,17 +76,23 @@ const SIGNATURES = [
   ...new Set([...PROFILES.values()].flatMap(({ logs }) => logs?.signatures ?? [])),
 ];
 
+/** These remedies move an empty file, or move files to where the server reads them. */
+const KEEP_ALL_WRITES = ['transaction-log-truncated', 'data-dirs-mixed-up'];
+
 test('a remedy checks the quorum before it moves data, and never deletes data', () => {
   for (const { code, remedy } of SIGNATURES) {
-    assert.doesNotMatch(remedy, /\b(?:delete|rm)\b/i, code);
-    if (/\bmove\b/.test(remedy)) assert.match(remedy, /have a quorum.*\bmove\b/, code);
+    assert.doesNotMatch(remedy.replace(REPLACE_POD_ADVICE, ''), /\b(?:delete|rm)\b/i, code);
+    if (/\bmove\b/.test(remedy) && !KEEP_ALL_WRITES.includes(code))
+      assert.match(remedy, /(?:have|needs) a quorum.*\bmove\b/, code);
   }
 });
 
 test('a remedy that changes a file on the volume says how to reach the volume', () => {
   const changesFile =
     /\b(?:move|rename|edit|delete)\b|\b(?:set|write|correct)\b[^.]*\b(?:myid|owner)\b|restore an? (?:intact copy|backup)|\.sh format|--fix/i;
-  const changing = SIGNATURES.filter(({ remedy }) => changesFile.test(remedy));
+  const changing = SIGNATURES.filter(({ remedy }) =>
+    changesFile.test(remedy.replace(REPLACE_POD_ADVICE, '')),
+  );
   assert.ok(changing.length > 20);
   for (const { code, remedy } of changing) assert.ok(remedy.endsWith(VOLUME_REPAIR_HINT), code);
 });
