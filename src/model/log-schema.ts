@@ -37,7 +37,7 @@ const rebuildSchema = z
     'must be a mapping with the keys quorumCheck, steps and recovery',
   )
   .describe(
-    "Set this if the repair discards a member's data. For a cluster, `diagnose` then replaces the remedy with the steps that are safe in its present state.",
+    "Set this if the repair discards a member's data. `diagnose` then builds the steps that are safe in the ensemble's present state from these parts, and only `explain` prints `remedy`.",
   );
 
 export const logSignatureSchema = z.strictObject(

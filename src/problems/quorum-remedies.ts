@@ -77,17 +77,32 @@ export function needsQuorum(code: string): boolean {
   return findRemedyWithoutQuorum(code) === RESTORE_QUORUM_FIRST;
 }
 
-/** Describes a rebuild for a reader who must find out the state, as with `explain` and `diagnose --log`. */
+/** Describes a rebuild in every state, as `explain` prints it. */
 export function describeRebuild(rebuild: Rebuild): string {
-  const { before, quorumCheck, steps, stepsWithoutQuorum, recovery } = rebuild;
+  const { stepsWithoutQuorum, recovery } = rebuild;
   return joinSentences(
-    before,
-    `First check whether the other members have a quorum: ${quorumCheck}. If they do, ${steps}`,
+    describeRebuildWithQuorum(rebuild),
     'Without a quorum, first back up a member whose data is intact, and keep it running.',
     `Then repair only one member${stepsWithoutQuorum === undefined ? ' in the same way.' : `: ${stepsWithoutQuorum}`}`,
     'Wait until it has rejoined before you repair the next one, because members without data must never form a majority.',
     `If no member has intact data, empty none of them. ${recovery}`,
     VOLUME_REPAIR_HINT,
+  );
+}
+
+/** Describes a rebuild on one screen if the state is unknown, as it is for `diagnose --log`. */
+export function summarizeRebuild(rebuild: Rebuild, code: string): string {
+  return joinSentences(
+    describeRebuildWithQuorum(rebuild),
+    `Without a quorum, follow quorum-probe explain ${code} instead.`,
+    VOLUME_REPAIR_HINT,
+  );
+}
+
+function describeRebuildWithQuorum({ before, quorumCheck, steps }: Rebuild): string {
+  return joinSentences(
+    before,
+    `${before === undefined ? 'First check' : 'Check'} that the other members have a quorum: ${quorumCheck}. If they do, repair this member: ${steps}`,
   );
 }
 
@@ -97,8 +112,7 @@ export function adviseRebuild(
   damaged: readonly string[],
   state: RepairState,
 ): string {
-  const [first, ...others] = damaged;
-  if (state.quorum === 'unknown' || first === undefined) return describeRebuild(rebuild);
+  const [first = 'this member', ...others] = damaged;
   const { before, steps, stepsWithoutQuorum = steps, recovery } = rebuild;
   const repair = state.quorum === 'present' ? steps : stepsWithoutQuorum;
   const advice =
@@ -110,7 +124,6 @@ export function adviseRebuild(
 
 /** Describes a rebuild for an error that the healthy side of a conflict logs too. */
 export function adviseSuspectedRebuild(rebuild: Rebuild, { quorum }: RepairState): string {
-  if (quorum === 'unknown') return describeRebuild(rebuild);
   const { before, steps, recovery } = rebuild;
   const advice =
     quorum === 'present'

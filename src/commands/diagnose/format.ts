@@ -20,7 +20,7 @@ import {
 } from '../../util/terminal.ts';
 import { wrapTextToWidth, wrapWithIndent } from '../../util/text-layout.ts';
 import { formatConnectionMatrices } from '../shared/ensemble-table.ts';
-import { formatFinding } from '../shared/format-finding.ts';
+import { formatFindingParts } from '../shared/format-finding.ts';
 
 const HEALTH_LABELS: Readonly<Record<Health, readonly [string, Style]>> = {
   healthy: ['HEALTHY', 'green'],
@@ -81,8 +81,8 @@ export function formatDiagnosis(diagnosis: EnsembleDiagnosis, form: TerminalForm
   };
   const details = main
     .map(applyPlan)
-    .map((cause, index) =>
-      formatCause(cause, isChange(cause) ? MAX_EVIDENCE_ROWS : maxRows, index === 0, form),
+    .map((cause) =>
+      formatCause(cause, isChange(cause) ? MAX_EVIDENCE_ROWS : maxRows, cause === plan, form),
     );
   const blocks = [
     // The first line is never wrapped, because scripts read it on its own.
@@ -187,7 +187,7 @@ const MAX_PROOF_ROWS = 3;
 function formatCause(
   cause: DiagnosedProblem,
   maxRows: number,
-  isFirst: boolean,
+  isPlan: boolean,
   form: TerminalFormat,
 ): string[] {
   const texts = {
@@ -199,18 +199,16 @@ function formatCause(
   const rows = [...cause.evidence.slice(0, maxRows), ...(more > 0 ? [`and ${more} more`] : [])].map(
     (row) => applyStyle(`  | ${sanitize(row)}`, form, 'dim'),
   );
-  const lines = [
-    ...formatFinding({ ...cause, ...texts }, form),
-    // Commands are never wrapped, so that they can be pasted.
-    ...(cause.commands ?? []).map((command) => `          ${sanitize(command)}`),
-  ];
-  const proofCount = countProofRows(cause.evidence);
-  if (!isFirst || lines.length + proofCount <= FIRST_CAUSE_LINES) return [...lines, ...rows];
-  // A long remedy would push the proof off the first screen, so the proof follows the summary instead.
-  const summaryEnd = 1 + wrapTextToWidth(texts.summary, form.width - 2).length;
+  const { heading, explanation, remedy } = formatFindingParts({ ...cause, ...texts }, form);
+  // Commands are never wrapped, so that they can be pasted.
+  const steps = [...remedy, ...(cause.commands ?? []).map((line) => `          ${sanitize(line)}`)];
+  const proof = rows.slice(0, countProofRows(cause.evidence));
+  const usual = [...heading, ...explanation, ...steps, ...proof];
+  const fits = !isPlan || usual.length <= FIRST_CAUSE_LINES;
+  // On a full first screen, the proof takes the place of the general explanation.
   return [
-    ...lines.toSpliced(summaryEnd, 0, ...rows.slice(0, proofCount)),
-    ...rows.slice(proofCount),
+    ...(fits ? usual : [...heading, ...proof, ...steps, ...explanation]),
+    ...rows.slice(proof.length),
   ];
 }
 

@@ -98,7 +98,7 @@ export const ETCD_LOG_RULES: LogRules = {
       ...defineRebuild({
         ...REPLACE_MEMBER,
         before:
-          "Find the faulty side first: compare the cluster ID in each member's log or in etcdctl endpoint status -w json. Leave the members that have your data alone, even if they are the minority. If the peer is not one of your members, only correct its peer URLs.",
+          "Find the faulty side first: compare the cluster ID in each member's log or in etcdctl endpoint status -w json. Leave the members with your data alone. If the peer is not one of your members, only correct its peer URLs.",
       }),
       onlyWhileOut: true,
       suspected: true,

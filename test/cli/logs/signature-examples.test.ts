@@ -54,7 +54,10 @@ for (const [profile, examples] of Object.entries(EXAMPLES)) {
       const path = join(createTempFolder(t), 'log');
       writeFileSync(path, positives[0] ?? '');
       const { out } = await runDiagnoseWith(['--log', path, '--profile', profile]);
-      assert.ok(takeFirstScreen(out).replace(/\s+/g, ' ').includes(signature.remedy), out);
+      const { remedy } = explainLoggedError('', { signature, lines: [] }, true);
+      // A rebuild starts with a check that changes nothing, so its last references may follow the first screen.
+      const [steps = ''] = signature.rebuild ? remedy.split(' Without a quorum, ') : [remedy];
+      assert.ok(takeFirstScreen(out).replace(/\s+/g, ' ').includes(steps), out);
     });
   }
 }
@@ -150,6 +153,23 @@ for (const [log, isRejected] of [
     writeFileSync(path, log);
     const { first } = await runDiagnoseWith(['--log', path]);
     assert.equal(first.includes('rejects a setting'), isRejected, first);
+  });
+}
+
+for (const [log, isQuoted] of [
+  ['/opt/Start.sh: line 7: PORT: choose one', true],
+  ['/entrypoint.sh: 12: PEERS: who are they', true],
+  ['sh: 1: SEED: using none', true],
+  ['bash: -c: line 2: SIZE: the level INFO is too low', true],
+  ['start.sh:3: ZONE: name it', true],
+  ['/opt/start.sh: line 7: PORT: choose one\nINFO Reading configuration from: zoo.cfg', false],
+  ['retries: 3: all went well', false],
+] as const) {
+  test(`a shell's error is ${isQuoted ? '' : 'not '}reported for ${JSON.stringify(log)}`, async (t) => {
+    const path = join(createTempFolder(t), 'log');
+    writeFileSync(path, log);
+    const { first } = await runDiagnoseWith(['--log', path]);
+    assert.equal(first.includes('a command of the start script fails'), isQuoted, first);
   });
 }
 

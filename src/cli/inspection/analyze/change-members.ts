@@ -10,6 +10,7 @@ import {
   findServerContainerState,
   getDataRole,
   hasRunningPrimary,
+  isCrashLooping,
   isInQuorum,
   isMemberDown,
   isMissedByLeader,
@@ -98,7 +99,9 @@ export function classifyMembers(
       isVoter: voterList?.voters.includes(name) ?? true,
       exists,
       isDown: isMemberDown(member),
-      mayVote: isInQuorum(member) !== false || member.server?.state === 'serving',
+      mayVote:
+        (isInQuorum(member) !== false && !isCrashLooping(member)) ||
+        member.server?.state === 'serving',
       unreadyMs,
       hasCrashed: hasCrashed(member),
       cannotStart: hasCrashed(member) || isStoppedByFault(member, own),

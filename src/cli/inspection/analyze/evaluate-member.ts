@@ -26,6 +26,7 @@ import type {
   ProcReadFailureKind,
 } from '../collect/collection.ts';
 import type { MemberList } from '../collect/member-lists.ts';
+import { hasExitedWithError } from './containers.ts';
 import type { TimestampedSocketTable } from './paths.ts';
 import type { DiagnosedProblem, NetworkPath } from './schema.ts';
 
@@ -190,6 +191,13 @@ export function findLoggedSignature(
 export function isInQuorum(member: EvaluatedMember): boolean | null {
   const report = member.report ?? member.probe;
   return isMemberDown(member) || report?.verdict === 'broken' ? false : (report?.inQuorum ?? null);
+}
+
+/** Returns true if the server has exited with an error and has not joined since, although it is starting again. */
+export function isCrashLooping(member: EvaluatedMember): boolean {
+  const server = findServerContainerState(member);
+  const hasFailed = server !== undefined && hasExitedWithError(server);
+  return hasFailed && member.log?.state === 'out' && isInQuorum(member) !== true;
 }
 
 /**

@@ -1,3 +1,4 @@
+import { summarizeRebuild } from '../../../problems/quorum-remedies.ts';
 import { groupBy } from '../../../util/pure/collections.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
 import type { LogErrorMatch } from '../../logs/scanner.ts';
@@ -29,7 +30,7 @@ export function explainLoggedError(
   { signature, lines }: LogErrorMatch,
   hasPeers: boolean,
 ): MemberFailureExplanation {
-  const { code, title, cause, remedy, symptom = false, suspected, notice } = signature;
+  const { code, title, cause, remedy, rebuild, symptom = false, suspected, notice } = signature;
   const mayBeIntended = notice === true && !hasPeers;
   return {
     member,
@@ -37,7 +38,7 @@ export function explainLoggedError(
     title,
     summary: `The log${member === '' ? '' : ` of ${member}`} shows that ${title}.`,
     cause,
-    remedy,
+    remedy: rebuild === undefined ? remedy : summarizeRebuild(rebuild, code),
     evidence: lines,
     severity: mayBeIntended ? 'warning' : 'critical',
     certainty: symptom || suspected || mayBeIntended ? 'suspected' : 'confirmed',

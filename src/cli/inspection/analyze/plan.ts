@@ -85,7 +85,7 @@ export function selectPlan(causes: readonly DiagnosedProblem[]): DiagnosedProble
   const [repair = ''] = first.remedy.split(` ${REPLACE_POD_ADVICE}`, 1);
   return {
     ...first,
-    remedy: `${repair} You can instead revert the change that ${next.code} shows below. ${next.remedy}`,
+    remedy: `${repair} Or revert the change that ${next.code} shows. ${next.remedy}`,
     commands: next.commands,
   };
 }

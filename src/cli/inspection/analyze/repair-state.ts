@@ -92,7 +92,7 @@ export function fitRemedyToState(
   const [signature] = affected.flatMap((member) => findLoggedSignature(member, cause.code) ?? []);
   const replacement = state.quorum === 'lost' ? findRemedyWithoutQuorum(cause.code) : undefined;
   if (replacement !== undefined) return { ...cause, remedy: replacement };
-  if (signature?.rebuild !== undefined) {
+  if (signature?.rebuild !== undefined && state.quorum !== 'unknown') {
     const remedy = signature.suspected
       ? adviseSuspectedRebuild(signature.rebuild, state)
       : adviseRebuild(signature.rebuild, cause.members, state);

@@ -18,6 +18,7 @@ const TARGET = 'statefulset/zookeeper';
 const SERVER = {
   name: 'zookeeper',
   image: 'zookeeper:3.9',
+  volumeMounts: [{ name: 'data', mountPath: '/data' }],
   envFrom: [{ configMapRef: { name: 'config' } }],
 };
 const OWNERS = [{ kind: 'StatefulSet', name: 'zookeeper', controller: true }];
@@ -163,13 +164,17 @@ test('the pods are compared without their own fields if RBAC hides the revisions
 for (const [situation, options] of Object.entries({
   'the new pod is only starting': { reason: 'ContainerCreating' },
   'another pod works with it': { revisions: ['zk-new', 'zk-new', 'zk-old'] },
-  'the failing pod lacks it': { revisions: ['zk-old', 'zk-new', 'zk-new'] },
   'no field differs': { change: {} },
 })) {
   test(`a revision is not blamed if ${situation}`, async () => {
     assert.equal(await findChange(createCluster(options)), undefined);
   });
 }
+
+test('a failing pod that lacks the revision of the working pods is replaced, without a rollback', async () => {
+  const cluster = createCluster({ revisions: ['zk-old', 'zk-new', 'zk-new'] });
+  assert.deepEqual((await findChange(cluster))?.commands, [DELETE]);
+});
 
 for (const [situation, options, headline] of [
   ['its fields rarely cause the fault', { reason: 'ErrImagePull' }, 'fails on a new revision'],

@@ -5,6 +5,7 @@ import { test } from 'node:test';
 import { isChange } from '../../../../src/cli/inspection/analyze/change-ranking.ts';
 import type { CollectedPod } from '../../../../src/cli/inspection/collect/collection.ts';
 import { formatDiagnosis } from '../../../../src/commands/diagnose/format.ts';
+import type { ServerStatus } from '../../../../src/model/server-status.ts';
 import { formatFindingRemedy } from '../../../../src/problems/finding-remedies.ts';
 import { diagnoseSaved } from './saved-diagnosis.ts';
 
@@ -157,3 +158,64 @@ test('an added pod is not scaled away if its configuration lists it', async (t) 
   }));
   assert.equal(causes[0]?.code, 'myid-not-in-server-list');
 });
+
+/** Changes the status of every server that has answered. */
+function editStatus(edit: (status: ServerStatus) => Partial<ServerStatus>) {
+  return (pod: CollectedPod): CollectedPod => ({
+    ...pod,
+    server: pod.server && {
+      ...pod.server,
+      status: { ...pod.server.status, ...edit(pod.server.status) },
+    },
+  });
+}
+
+test('an added pod is not scaled away if it may vote under another name', async (t) => {
+  const aliases = ['a.example', 'b.example'].map((host) => ({
+    hosts: [host],
+    voter: true,
+    self: false,
+  }));
+  const { causes } = await diagnoseSaved(
+    t,
+    'scaled-beyond-the-list',
+    editStatus(({ members }) => ({ members: members && [...members, ...aliases] })),
+  );
+  assert.ok(causes.every(({ code }) => code !== 'scaled-beyond-voters'));
+});
+
+test('a list that the servers maintain proves a scale-up only together with the configuration', async (t) => {
+  const makeDynamic = editStatus(() => ({ isMemberListDynamic: true }));
+  const configured = await diagnoseSaved(t, 'scaled-beyond-the-list', makeDynamic);
+  assert.equal(configured.causes[0]?.code, 'scaled-beyond-voters');
+  const { causes } = await diagnoseSaved(t, 'scaled-beyond-the-list', (pod) => ({
+    ...makeDynamic(pod),
+    configuredMembers: null,
+  }));
+  assert.equal(causes[0]?.code, 'myid-not-in-server-list');
+});
+
+for (const [situation, problem, knownVoters, isAlone] of [
+  ['has lost its peers', 'has no synced replica', 3, true],
+  ['still has a synced replica', null, 3, false],
+  ['has never had a peer', 'has no synced replica', undefined, false],
+] as const) {
+  test(`without a sidecar, a master that ${situation} is ${isAlone ? '' : 'not '}backed up first`, async (t) => {
+    const stopped = {
+      kind: 'failed',
+      why: 'not-running',
+      reason: 'the container is not running',
+    } as const;
+    const edit = editStatus(({ failover }) => ({
+      replication: { role: 'primary', group: 'mymaster', problem },
+      failover: failover && { ...failover, knownVoters },
+    }));
+    const { causes } = await diagnoseSaved(t, 'two-masters', (pod) =>
+      pod.facts.name === 'db-2'
+        ? edit(pod)
+        : { ...pod, server: null, details: null, reads: [stopped, stopped] },
+    );
+    assert.equal(causes[0]?.code === 'accepts-writes-alone', isAlone);
+    if (isAlone) assert.match(causes[0]?.remedy ?? '', /back up.*Continue only after the backup/);
+  });
+}

@@ -17,6 +17,13 @@ export const NO_OVERRIDES = {
   mesh: 'auto',
 } as const;
 
+export function loadSaved(t: TestContext, name: string) {
+  const folder = createTempFolder(t);
+  const archive = join(import.meta.dirname, `../../../fixtures/saved/${name}.tar.gz`);
+  execFileSync('tar', ['-xzf', archive, '-C', folder]);
+  return loadCollectedData(folder);
+}
+
 /** Diagnoses a saved incident after changing some of its data. */
 export async function diagnoseSaved(
   t: TestContext,
@@ -24,10 +31,7 @@ export async function diagnoseSaved(
   editPod = (pod: CollectedPod) => pod,
   editHistory = (history: ChangeHistory) => history,
 ) {
-  const folder = createTempFolder(t);
-  const archive = join(import.meta.dirname, `../../../fixtures/saved/${name}.tar.gz`);
-  execFileSync('tar', ['-xzf', archive, '-C', folder]);
-  const saved = await loadCollectedData(folder);
+  const saved = await loadSaved(t, name);
   const edited = {
     ...saved,
     pods: saved.pods.map(editPod),

@@ -17,6 +17,7 @@ import { hasExitedWithError } from '../containers.ts';
 import {
   type EvaluatedMember,
   findServerContainerState,
+  isCrashLooping,
   isInQuorum,
   isMemberDown,
 } from '../evaluate-member.ts';
@@ -62,7 +63,7 @@ export function explainLog(member: EvaluatedMember, ensembleSize: number): LogEx
     explainMatch(name, match, ensembleSize > 1),
     unrecognized,
   );
-  if (isInQuorum(member) === false) return explanation;
+  if (isInQuorum(member) === false || isCrashLooping(member)) return explanation;
   // This member may be in the quorum. Report the logged error only if the log or an unready pod
   // suggests an ongoing failure. A member whose sockets show it in the quorum gets here only if its
   // leader misses it or its server does not answer, which suggests the same. Skip a single-member

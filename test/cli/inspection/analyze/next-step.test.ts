@@ -1,0 +1,148 @@
+// Release 0.8.0 saved these incidents, and its advice did not end them.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { selectPlan } from '../../../../src/cli/inspection/analyze/plan.ts';
+import type { EnsembleDiagnosis } from '../../../../src/cli/inspection/analyze/schema.ts';
+import type { CollectedPod } from '../../../../src/cli/inspection/collect/collection.ts';
+import { formatDiagnosis } from '../../../../src/commands/diagnose/format.ts';
+import { diagnoseSaved } from './saved-diagnosis.ts';
+
+const FORMAT = { colour: false, width: 100 };
+
+function listCommands({ causes }: EnsembleDiagnosis): string[] {
+  return (selectPlan(causes)?.commands ?? []).map((line) => line.replace(/^kubectl | -n .*/g, ''));
+}
+
+for (const [name, code, proof, commands] of [
+  ['two-corrupt-logs', 'corrupt-transaction-log', 'CRC check failed', []],
+  ['heap-two-leaders', 'heap-exhausted', 'OutOfMemoryError', []],
+  [
+    'heap-exit-code-zero',
+    'heap-exhausted',
+    'OutOfMemoryError',
+    ['delete pod zk-0', 'delete pod zk-2'],
+  ],
+  ['heap-template-restored', 'heap-exhausted', 'OutOfMemoryError', ['delete pod zk-1']],
+  [
+    'sentinel-node-selector',
+    'pod-unschedulable',
+    'node affinity/selector',
+    ['rollout undo statefulset/db', 'delete pod db-0'],
+  ],
+  [
+    'sentinel-selector-corrected',
+    'pod-unschedulable',
+    'node affinity/selector',
+    ['delete pod db-0'],
+  ],
+] as const) {
+  test(`the first screen of ${name} has ${code}, its proof and the next step`, async (t) => {
+    const diagnosis = await diagnoseSaved(t, name);
+    const screen = formatDiagnosis(diagnosis, FORMAT).split('\n').slice(0, 12).join('\n');
+    assert.equal(diagnosis.causes[0]?.code, code);
+    assert.deepEqual(listCommands(diagnosis), commands);
+    for (const text of [proof, ...commands]) assert.ok(screen.includes(text), screen);
+  });
+}
+
+test('an outdated pod is kept while its server may vote', async (t) => {
+  const diagnosis = await diagnoseSaved(t, 'heap-exit-code-zero', (pod) =>
+    pod.facts.name === 'zk-0' && pod.server
+      ? { ...pod, server: { ...pod.server, status: { ...pod.server.status, state: 'serving' } } }
+      : pod,
+  );
+  assert.deepEqual(listCommands(diagnosis), ['delete pod zk-2']);
+});
+
+test('an outdated pod is kept if it has no volume and its data may be the only copy', async (t) => {
+  const diagnosis = await diagnoseSaved(t, 'heap-template-restored', (pod) => ({
+    ...pod,
+    details: pod.details && { ...pod.details, volumes: undefined },
+  }));
+  assert.deepEqual(listCommands(diagnosis), []);
+  assert.match(diagnosis.causes[0]?.remedy ?? '', /Do not delete zk-1 before you have a backup/);
+});
+
+test('an outdated pod is kept if its voter fails beside a data server that has no primary', async (t) => {
+  const failed = {
+    kind: 'failed',
+    why: 'not-running',
+    reason: 'the container is not running',
+  } as const;
+  const crash = {
+    isRunning: false,
+    isReady: false,
+    reason: 'CrashLoopBackOff',
+    lastExit: { reason: 'Error', code: 1 },
+  };
+  const diagnosis = await diagnoseSaved(
+    t,
+    'sentinel-selector-corrected',
+    (pod): CollectedPod => ({
+      ...pod,
+      reads: [failed, failed],
+      details: pod.details && {
+        ...pod.details,
+        containers: pod.details.containers.map((one) =>
+          one.role === 'server' ? { ...one, ...crash } : one,
+        ),
+      },
+    }),
+    (history) => ({
+      ...history,
+      pods: history.pods.map((pod) => ({ ...pod, revision: 'db-6fd6dcb5fc' })),
+    }),
+  );
+  assert.deepEqual(listCommands(diagnosis), ['delete pod db-0']);
+});
+
+test('no pod is replaced with a template that has the same fault', async (t) => {
+  const diagnosis = await diagnoseSaved(t, 'two-corrupt-logs', undefined, (history) => ({
+    ...history,
+    pods: history.pods.map((pod) => (pod.name === 'zk-0' ? { ...pod, revision: 'zk-old' } : pod)),
+    comparisons: [
+      { from: 'zk-old', to: history.set?.updateRevision ?? '', fields: ['command: changed'] },
+    ],
+  }));
+  assert.deepEqual(listCommands(diagnosis), []);
+});
+
+test('leaders without a majority lead the causes only if no server has logged an error', async (t) => {
+  const { causes } = await diagnoseSaved(t, 'heap-two-leaders', (pod) => ({ ...pod, log: null }));
+  assert.equal(causes[0]?.code, 'duplicate-leader');
+});
+
+test('a later cause keeps its remedy in words only if it has direct evidence and changes no data', async (t) => {
+  const diagnosis = await diagnoseSaved(t, 'sentinel-node-selector');
+  const marked = diagnosis.causes.filter(({ independent }) => independent).map(({ code }) => code);
+  assert.ok(marked.includes('primary-lost') && !marked.includes('revision-changed'), marked.join());
+  assert.match(formatDiagnosis(diagnosis, FORMAT), /If this cause remains: Compare\s+the primary/);
+
+  const { causes } = await diagnoseSaved(t, 'two-corrupt-logs', (pod) => {
+    const lastExit = { reason: 'OOMKilled', code: 137 };
+    return pod.facts.name === 'zk-0' && pod.details
+      ? {
+          ...pod,
+          log: null,
+          details: {
+            ...pod.details,
+            containers: pod.details.containers.map((one) => ({ ...one, lastExit })),
+          },
+        }
+      : pod;
+  });
+  assert.deepEqual(
+    causes.slice(0, 2).map(({ code, independent }) => [code, independent]),
+    [
+      ['oom-killed', undefined],
+      ['corrupt-transaction-log', undefined],
+    ],
+  );
+});
+
+test("a cause that risks data does not get a rollback's commands", async (t) => {
+  const [first, change] = (await diagnoseSaved(t, 'sentinel-node-selector')).causes;
+  assert.ok(first && change?.commands);
+  assert.deepEqual(selectPlan([first, change])?.commands, change.commands);
+  assert.equal(selectPlan([{ ...first, code: 'data-diverged' }, change])?.commands, undefined);
+});

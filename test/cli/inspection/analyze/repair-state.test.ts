@@ -1,0 +1,211 @@
+// Release 0.8.0 saved the incident. The logs of zk-0 and zk-1 are corrupt, and zk-2 has all data.
+import assert from 'node:assert/strict';
+import { type TestContext, test } from 'node:test';
+import {
+  type AnalysisContext,
+  createDiagnosedProblem,
+} from '../../../../src/cli/inspection/analyze/evaluate-member.ts';
+import { fitRemedyToState } from '../../../../src/cli/inspection/analyze/repair-state.ts';
+import type { CollectedPod } from '../../../../src/cli/inspection/collect/collection.ts';
+import { parseCollectedData } from '../../../../src/cli/inspection/decode.ts';
+import type { LogSignature } from '../../../../src/model/log-schema.ts';
+import { CAUSE_REMEDIES } from '../../../../src/problems/cause-remedies.ts';
+import { FINDING_REMEDIES } from '../../../../src/problems/finding-remedies.ts';
+import type { RepairState } from '../../../../src/problems/quorum-remedies.ts';
+import { PROFILES } from '../../../../src/profiles/index.ts';
+import { diagnoseSaved, loadSaved, NO_OVERRIDES } from './saved-diagnosis.ts';
+
+const INCIDENT = 'two-corrupt-logs';
+
+interface Entry {
+  readonly code: string;
+  readonly remedy: string;
+  readonly signature?: LogSignature;
+}
+
+const CATALOGUE: readonly Entry[] = [
+  ...Object.entries({ ...CAUSE_REMEDIES, ...FINDING_REMEDIES }).map(([code, remedy]) => ({
+    code,
+    remedy,
+  })),
+  ...[...PROFILES.values()]
+    .flatMap(({ logs }) => logs?.signatures ?? [])
+    .map((signature) => ({ ...signature, signature })),
+];
+
+const LOST: RepairState = {
+  quorum: 'lost',
+  intact: ['zk-2'],
+  isDataConfirmed: true,
+  stopped: [],
+  orphanedReplicas: [],
+  hasRunningMajority: false,
+};
+
+const PRESUPPOSES_QUORUM =
+  /(?:check|until|if) (?:that )?(?:the|they)\b[^.]* have a quorum(?! without it, or)|members have a quorum, so|can tolerate a failure|while there is a quorum,|quorum-probe rollout|member (?:remove|add)\b|alarm disarm|wait for the failover/i;
+const DISCARDS_DATA =
+  /\bmove (?:version-2|its data|their data|dump\.rdb|nodes\.conf|(?:all|the) append-only|this member's data|only the segment)|\.sh format/;
+
+/** Returns what `diagnose` advises for each entry of the catalogue if zk-0 and zk-1 have that problem. */
+async function walkCatalogue(t: TestContext, state: RepairState): Promise<Entry[]> {
+  const { members, settings } = parseCollectedData(await loadSaved(t, INCIDENT), NO_OVERRIDES);
+  return CATALOGUE.map((entry) => {
+    const { code, remedy, signature } = entry;
+    const log = signature ? ({ state: 'out', match: { signature, lines: [] } } as const) : null;
+    const context: AnalysisContext = {
+      members: members.map((member) => ({ ...member, log, report: null })),
+      profile: settings.profile,
+      hasQuorum: state.quorum === 'present',
+      isQuorumLost: state.quorum === 'lost',
+      hasPersistentVolumes: true,
+      isParallel: true,
+      voterList: null,
+      paths: [],
+      surroundings: [],
+      clientServices: [],
+    };
+    const texts = { headline: '', summary: '', cause: '', remedy, evidence: [] };
+    const cause = createDiagnosedProblem({ code, members: ['zk-0', 'zk-1'], ...texts });
+    return { ...entry, remedy: fitRemedyToState(cause, context, state).remedy };
+  });
+}
+
+/** Each side of a split brain has a quorum of its own, and its remedy starts with a backup of both. */
+function discardsData({ code, remedy }: Entry): boolean {
+  return code !== 'split-brain' && DISCARDS_DATA.test(remedy);
+}
+
+test('without a quorum, no remedy presupposes one, and data is discarded only after a backup, in one member', async (t) => {
+  const entries = await walkCatalogue(t, LOST);
+  assert.deepEqual(
+    entries.filter(({ remedy }) => PRESUPPOSES_QUORUM.test(remedy)).map(({ code }) => code),
+    // This remedy is about the quorum of another ensemble.
+    ['zookeeper-unreachable'],
+  );
+  const discarding = entries.filter(discardsData);
+  assert.ok(discarding.length > 15);
+  for (const { code, remedy } of discarding) {
+    assert.match(remedy, /data of zk-2 is intact, so back it up first.*repair only zk-0:/, code);
+    assert.doesNotMatch(remedy, /zk-1/, code);
+  }
+});
+
+test('with a quorum, a rebuild names one member and asks for no step that only a lost quorum needs', async (t) => {
+  const entries = await walkCatalogue(t, { ...LOST, quorum: 'present' });
+  for (const { code, remedy, signature } of entries) {
+    if (signature?.rebuild === undefined)
+      assert.ok(
+        CATALOGUE.some((one) => one.code === code && one.remedy === remedy),
+        code,
+      );
+    else {
+      assert.match(remedy, /have a quorum, so repair (?:zk-0|only the faulty member):/, code);
+      assert.doesNotMatch(remedy, /TAKEOVER|without a quorum|zk-1/i, code);
+    }
+  }
+});
+
+test("without an intact member, a rebuild says so and names the system's own recovery", async (t) => {
+  for (const { code, remedy, signature } of await walkCatalogue(t, { ...LOST, intact: [] })) {
+    if (signature?.rebuild === undefined) continue;
+    assert.match(remedy, /so empty none of them/, code);
+    assert.ok(remedy.includes(signature.rebuild.recovery), code);
+    assert.doesNotMatch(remedy, /repair only/, code);
+  }
+});
+
+test('explain covers every state of a rebuild', () => {
+  for (const { code, remedy, signature } of CATALOGUE) {
+    if (signature?.rebuild !== undefined)
+      assert.match(
+        remedy,
+        /have a quorum.*Without a quorum.*only one member.*If no member has intact data/,
+        code,
+      );
+  }
+});
+
+type Edit = (pod: CollectedPod, pods: readonly CollectedPod[]) => CollectedPod;
+
+async function adviseAfter(t: TestContext, edits: Readonly<Record<string, Edit>>): Promise<string> {
+  const { pods } = await loadSaved(t, INCIDENT);
+  const { causes } = await diagnoseSaved(
+    t,
+    INCIDENT,
+    (pod) => edits[pod.facts.name]?.(pod, pods) ?? pod,
+  );
+  return causes[0]?.remedy ?? '';
+}
+
+const copyStateOf =
+  (index: number): Edit =>
+  (pod, pods) => {
+    const source = pods[index] ?? assert.fail();
+    const details = source.details && { ...source.details, volumes: pod.details?.volumes };
+    return { ...source, details, facts: { ...pod.facts, restarts: 4 }, sidecarState: undefined };
+  };
+
+const keepPending =
+  (message: string): Edit =>
+  (pod) => {
+    const failed = { kind: 'failed', why: 'not-running', reason: 'the pod is Pending' } as const;
+    const events = [{ reason: 'FailedScheduling', message }];
+    return {
+      ...pod,
+      facts: { ...pod.facts, phase: 'Pending', node: null, addresses: [], ready: false },
+      details: pod.details && { ...pod.details, containers: [], events },
+      reads: [failed, failed],
+      log: null,
+      server: null,
+      report: null,
+      sidecarFindings: [],
+    };
+  };
+const UNBOUND = keepPending(
+  '0/1 nodes are available: pod has unbound immediate PersistentVolumeClaims.',
+);
+const CORDONED = keepPending('0/1 nodes are available: 1 node(s) were unschedulable.');
+
+for (const [situation, edits, expected] of [
+  ['two logs are corrupt', {}, /^The data of zk-2 is intact.*repair only zk-0: move version-2/],
+  ['all logs are corrupt', { 'zk-2': copyStateOf(0) }, /^No member has intact data/],
+  [
+    'the third member is stopped',
+    { 'zk-2': CORDONED },
+    /^No running member.*First bring back zk-2/,
+  ],
+  ['an undamaged member is stopped', { 'zk-1': CORDONED }, /Bring back zk-1 if you can.*only zk-0/],
+  [
+    'an emptied member has not rejoined',
+    { 'zk-0': copyStateOf(2) },
+    /^Back up the data of zk-2, and empty no member yet/,
+  ],
+  [
+    'the running member may be empty',
+    { 'zk-2': copyStateOf(2) },
+    /seems intact.*only if that data is not empty/,
+  ],
+  [
+    'two pods need new volumes',
+    { 'zk-0': UNBOUND, 'zk-1': UNBOUND },
+    /zk-2 is intact.*only zk-0: .*one new volume/,
+  ],
+  [
+    'all pods need new volumes',
+    { 'zk-0': UNBOUND, 'zk-1': UNBOUND, 'zk-2': UNBOUND },
+    /unless the ensemble is new, first restore/,
+  ],
+] satisfies [string, Record<string, Edit>, RegExp][]) {
+  test(`the advice protects the last copy if ${situation}`, async (t) => {
+    assert.match(await adviseAfter(t, edits), expected);
+  });
+}
+
+test('removed pods without volumes return one at a time', async (t) => {
+  const { causes } = await diagnoseSaved(t, 'scaled-to-one-after-install', (pod) => ({
+    ...pod,
+    details: pod.details && { ...pod.details, volumes: undefined },
+  }));
+  assert.deepEqual(causes[0]?.commands, ['kubectl scale statefulset/zk --replicas=2 -n shop']);
+});
