@@ -75,7 +75,12 @@ export const CAUSE_CODES: readonly ProblemDefinition[] = [
   { code: 'pod-creation-failed', severity: 'critical', role: 'cause', traits: ['starts-new-pods'] },
   { code: 'pod-unschedulable', severity: 'critical', role: 'cause', traits: ['starts-new-pods'] },
   { code: 'scheduler-missing', severity: 'critical', role: 'cause', traits: ['changes-template'] },
-  { code: 'storage-class-missing', severity: 'critical', role: 'cause' },
+  {
+    code: 'storage-class-missing',
+    severity: 'critical',
+    role: 'cause',
+    traits: ['starts-new-pods'],
+  },
   { code: 'volume-mount-failed', severity: 'critical', role: 'cause', traits: ['starts-new-pods'] },
   { code: 'pod-sandbox-failed', severity: 'critical', role: 'cause', traits: ['starts-new-pods'] },
   { code: 'pod-evicted', severity: 'critical', role: 'cause', traits: ['starts-new-pods'] },

@@ -80,23 +80,28 @@ export function adviseReplacingOutdatedPods(
 ): DiagnosedProblem {
   const { history, members, strategyPatch } = context;
   const current = history.set?.updateRevision;
-  const listChangedFields = ({ revision }: ComparedMember) =>
-    history.comparisons.find(({ from, to }) => from === revision && to === current)?.fields ?? [];
+  const findChangedFields = ({ revision }: ComparedMember) =>
+    history.comparisons.find(({ from, to }) => from === revision && to === current)?.fields;
   const faulty = members.filter(({ exists, hasOwnFault }) => exists && hasOwnFault);
-  const outdated = faulty.filter((member) => listChangedFields(member).length > 0);
+  // A restart creates a revision too, but no field then differs.
+  const outdated = faulty.filter(
+    (one) =>
+      current && one.revision && one.revision !== current && findChangedFields(one)?.length !== 0,
+  );
   const named = outdated.find(({ name }) => cause.members.includes(name));
-  // A pod that fails with the current template in the same way shows that this template is no repair.
+  // The current template is no repair if a pod fails with it in the same way, or if it has only failed so far.
+  const hasWorked = members.some(
+    ({ revision, state }) => revision === current && state === 'working',
+  );
   const isTemplateFaulty = faulty.some(
-    ({ name, revision }) => revision === current && cause.members.includes(name),
+    ({ name, revision }) => revision === current && (cause.members.includes(name) || !hasWorked),
   );
   if (named === undefined || isTemplateFaulty || cause.commands !== undefined) return cause;
   const deletion = adviseDeletion(context, outdated);
-  const fields = listChangedFields(named).map((line) => line.split(': ', 1)[0] ?? line);
-  const changes = fields.length > 2 ? `${fields[0]} and further fields` : joinWithAnd(fields);
   const needsPatch = strategyPatch !== undefined && history.set?.currentRevision !== current;
   const advice = joinSteps(
     createStep(
-      `${joinNames(outdated)} still ${outdated.length === 1 ? 'has' : 'have'} an earlier template. Check that the current one, which changes ${changes}, is correct.`,
+      `${joinNames(outdated)} still ${outdated.length === 1 ? 'has' : 'have'} an earlier template. Check that the current one${describeFields(findChangedFields(named))} is correct.`,
     ),
     ...(needsPatch && deletion.commands.length > 0
       ? [createStep('Set a partition, so that a deleted pod gets it.', strategyPatch)]
@@ -110,6 +115,12 @@ export function adviseReplacingOutdatedPods(
     ),
   );
   return advice.commands.length > 0 ? { ...cause, ...advice } : { ...cause, remedy: advice.remedy };
+}
+
+function describeFields(lines: readonly string[] = []): string {
+  const fields = lines.map((line) => line.split(': ', 1)[0] ?? line);
+  if (fields.length === 0) return '';
+  return `, which changes ${fields.length > 2 ? `${fields[0]} and further fields` : joinWithAnd(fields)},`;
 }
 
 function joinNames(members: readonly ComparedMember[]): string {

@@ -53,8 +53,7 @@ export function classifyEvidence(
   const { code, severity, certainty } = cause;
   if (mayDiscardWrites(cause)) return 'data-risk';
   if (hasTrait(code, 'risks-data') && context.members.some(mayCommit)) return 'data-risk';
-  if (isOnlyLogged(cause, context) || (context.isQuorumLost && needsQuorum(code)))
-    return 'indirect';
+  if (isOnlyLogged(cause, context) || isRepairBlocked(cause, context)) return 'indirect';
   const isFault =
     hasRole(code, 'cause') || (hasRole(code, 'last-step') && certainty === 'confirmed');
   return layer === 'origin' || (isFault && severity === 'critical') ? 'observed' : 'indirect';
@@ -76,27 +75,33 @@ export function isOwnError(cause: DiagnosedProblem, members: readonly EvaluatedM
   );
 }
 
-/** Returns true if the cause is concluded from effects that an error in the server would also have. */
-function isInference(cause: DiagnosedProblem): boolean {
-  return (
-    !mayDiscardWrites(cause) && (cause.certainty === 'suspected' || !hasRole(cause.code, 'cause'))
-  );
+/** Returns true if the cause is concluded from effects that the error would also have. */
+function isInferredFrom(
+  cause: DiagnosedProblem,
+  error: DiagnosedProblem,
+  context: AnalysisContext,
+): boolean {
+  const isInference = cause.certainty === 'suspected' || !hasRole(cause.code, 'cause');
+  // Failed elections and broken syncs show in every member, whichever server has caused them.
+  const isAboutEnsemble =
+    hasTrait(cause.code, 'risks-data') && classifyEvidence(cause, context) !== 'data-risk';
+  return isInference && !mayDiscardWrites(cause) && (isAboutEnsemble || shareMember(cause, error));
 }
 
 /** Moves the errors that the servers have logged themselves ahead of any inference about the same members. */
 function putOwnErrorsFirst(sorted: readonly Candidate[], context: AnalysisContext): Candidate[] {
   const errors = sorted.filter(
-    ({ cause }) =>
-      isOwnError(cause, context.members) && !(context.isQuorumLost && needsQuorum(cause.code)),
+    ({ cause }) => isOwnError(cause, context.members) && !isRepairBlocked(cause, context),
   );
-  return [
-    ...new Set(
-      sorted.flatMap((one) => [
-        ...errors.filter(({ cause }) => isInference(one.cause) && shareMember(cause, one.cause)),
-        one,
-      ]),
-    ),
-  ];
+  const withErrors = sorted.flatMap((one) => [
+    ...errors.filter((error) => isInferredFrom(one.cause, error.cause, context)),
+    one,
+  ]);
+  return [...new Set(withErrors)];
+}
+
+function isRepairBlocked({ code }: DiagnosedProblem, { isQuorumLost }: AnalysisContext): boolean {
+  return isQuorumLost && needsQuorum(code);
 }
 
 /** The log of a stopped server gives the reason for an observed exit, but a running server may have recovered. */

@@ -1,6 +1,7 @@
 /** Finds out which members still have their data, and fits each remedy to that state. */
 import { getStopRequirements } from '../../../collectors/server/stop-requirements.ts';
 import type { LogSignature } from '../../../model/log-schema.ts';
+import { needsMajority } from '../../../model/profile.ts';
 import { hasTrait } from '../../../problems/findings.ts';
 import {
   adviseBackup,
@@ -28,7 +29,9 @@ import type { DiagnosedProblem } from './schema.ts';
 
 export function assessRepairState(context: AnalysisContext): RepairState {
   const { members, profile, voterList, hasQuorum, isQuorumLost } = context;
-  const isDataInVote = getStopRequirements(profile).dataCheck === 'vote';
+  // Otherwise the data is replicated outside the quorum, and a majority of the voters does not decide which copy wins.
+  const isDataInVote =
+    needsMajority(profile.quorum) && getStopRequirements(profile).handover === 'never';
   // A member without a vote cannot lead, so the others would not copy its data.
   const undamaged = members
     .filter(({ name }) => !isDataInVote || (voterList?.voters.includes(name) ?? true))
@@ -100,7 +103,7 @@ export function fitRemedyToState(
   }
   if (state.quorum === 'present') return cause;
   const withoutVolume = affected.find(lacksVolume);
-  if (withoutVolume !== undefined && !cause.follows && cause.code !== 'member-down')
+  if (withoutVolume !== undefined && hasTrait(cause.code, 'starts-new-pods'))
     return { ...cause, remedy: adviseNewVolume(cause.remedy, withoutVolume.name, state) };
   return state.quorum === 'lost' && !context.hasPersistentVolumes && startsNewPods(cause, signature)
     ? { ...cause, remedy: `${describeEphemeralData(state)} ${cause.remedy}` }
