@@ -137,12 +137,15 @@ function hasOwnFault(member: EvaluatedMember, causes: readonly DiagnosedProblem[
 /** A data server can keep its writes only in memory, and can run beside a voter that has failed. */
 function mayHoldOnlyCopy(member: EvaluatedMember, { members, profile }: AnalysisContext): boolean {
   const { containers } = member.details;
-  if (getStopRequirements(profile).handover === 'never') return false;
+  const { handover } = getStopRequirements(profile);
+  if (handover === 'never') return false;
   const server =
     containers.find(({ isDataServer }) => isDataServer) ??
     containers.find(({ role }) => role === 'server');
   if (!server?.isRunning || findFailedDataServer(containers) !== undefined) return false;
-  return getDataRole(member) !== 'replica' || !hasRunningPrimary(member, members);
+  // With several shards, another primary proves nothing unless it is known to be that of this member.
+  const isGroupKnown = handover === 'always' || member.server?.replication?.group !== undefined;
+  return getDataRole(member) === 'primary' || !isGroupKnown || !hasRunningPrimary(member, members);
 }
 
 function hasCrashed({ details }: EvaluatedMember): boolean {

@@ -163,16 +163,17 @@ export function getDataRole({ server, probe }: EvaluatedMember): Replication['ro
   );
 }
 
-/** Returns true if another pod runs the primary of this member's data. */
+/** Returns true if another pod runs a primary that is not known to belong to another group. */
 export function hasRunningPrimary(
   member: EvaluatedMember,
   members: readonly EvaluatedMember[],
 ): boolean {
+  const group = member.server?.replication?.group;
   return members.some(
     (other) =>
       other !== member &&
       getDataRole(other) === 'primary' &&
-      other.server?.replication?.group === member.server?.replication?.group,
+      (group === undefined || (other.server?.replication?.group ?? group) === group),
   );
 }
 
