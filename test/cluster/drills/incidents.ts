@@ -14,9 +14,15 @@ export interface Incident {
 
 /** Incidents that follow each other on one installation. */
 export interface Drill {
-  readonly setup: 'zookeeper' | 'redis-sentinel';
-  /** `upgraded` means that a harmless change of the pod template has just been rolled out. */
-  readonly stage: 'installed' | 'upgraded';
+  readonly setup: 'zookeeper' | 'redis-sentinel' | 'redis-cluster' | 'etcd';
+  /**
+   * `created` means that the pods have had the sidecar since their first start. `upgraded` means that a
+   * harmless change of the pod template has just been rolled out.
+   */
+  readonly stage: 'created' | 'installed' | 'upgraded';
+  readonly editManifest?: (manifest: string) => string;
+  /** Further flags of `inject` for the stage `created`. */
+  readonly injectFlags?: string;
   readonly prepare?: (deployment: Deployment) => Promise<void>;
   readonly incidents: readonly Incident[];
 }
@@ -77,9 +83,19 @@ const QUOTA: Incident = {
   },
 };
 
-function runRedisCli({ shell, servers }: Deployment, args: string, pod = 'db-0'): Promise<string> {
+export function runRedisCli(
+  { shell, servers }: Deployment,
+  args: string,
+  pod = 'db-0',
+): Promise<string> {
   const address = servers.addresses.get(pod) ?? assert.fail(`${pod} has no address`);
   return shell.run(`REDISCLI_AUTH=${PASSWORD} redis-cli -e -h ${address} ${args}`);
+}
+
+/** The node's volumes are local folders, so a test reaches a pod's files without a copy of the pod. */
+export async function findVolumeFolder({ shell }: Deployment, pod: string): Promise<string> {
+  const volume = await shell.run(`kubectl get pvc data-${pod} -o jsonpath='{.spec.volumeName}'`);
+  return shell.run(`kubectl get pv ${volume} -o jsonpath='{.spec..path}'`);
 }
 
 /** The faults address db-0. A scale-down of the master could also lose writes before any repair has begun. */
@@ -131,8 +147,7 @@ const SAVE_FAILED: Incident = {
   alert: 'QuorumWritesFailing',
   async inject(deployment) {
     const { run } = deployment.shell;
-    const volume = await run("kubectl get pvc data-db-0 -o jsonpath='{.spec.volumeName}'");
-    const folder = await run(`kubectl get pv ${volume} -o jsonpath='{.spec..path}'`);
+    const folder = await findVolumeFolder(deployment, 'db-0');
     const setMode = (mode: string) => run(`chmod ${mode} '${folder}'`);
     // Such a master also rejects PING, so the Sentinels would otherwise end the outage before it pages.
     for (const pod of deployment.pods)

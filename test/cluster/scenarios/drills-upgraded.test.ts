@@ -1,3 +1,4 @@
 import { declareDrills } from '../drills/drill.ts';
+import { DRILLS } from '../drills/incidents.ts';
 
-declareDrills('upgraded');
+declareDrills(DRILLS, 'upgraded');
