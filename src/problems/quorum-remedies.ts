@@ -143,7 +143,7 @@ export function adviseEmptyMember(
   recovery: string,
   state: RepairState,
 ): string {
-  const { intact, stopped, orphanedReplicas, hasRunningMajority } = state;
+  const { intact, stopped, hasRunningMajority } = state;
   const names = formatNameList(intact);
   if (intact.length === 0) {
     return stopped.length > 0
@@ -153,23 +153,30 @@ export function adviseEmptyMember(
   if (hasRunningMajority)
     return `Back up the data of ${names}, and empty no member yet. The running members are enough for a quorum, and one of them may be without data already. Run diagnose again after a minute, and if they still have no quorum, repair what keeps them apart.`;
   return joinSentences(
-    adviseBackup(state),
+    adviseProtectingData(state),
     stopped.length > 0
       ? `Bring back ${formatNameList(stopped)} if you can, because a stopped member may have newer writes.`
-      : undefined,
-    orphanedReplicas.length > 0
-      ? `The replicas in ${formatNameList(orphanedReplicas)} have no running primary.`
       : undefined,
     `Then repair only ${member}: ${steps}`,
     `Run diagnose again before you repair another member, because members without data could outvote ${names}. A write that only the failed members had is lost.`,
   );
 }
 
-export function adviseBackup({ intact, isDataConfirmed }: RepairState): string {
+/** Advises what must precede the start of a member without data. */
+export function adviseProtectingData({
+  intact,
+  isDataConfirmed,
+  orphanedReplicas,
+}: RepairState): string {
   const names = formatNameList(intact);
-  return isDataConfirmed
-    ? `The data of ${names} is intact, so back it up first, and keep ${names} running.`
-    : `The data of ${names} seems intact. Back it up first, keep ${names} running, and continue only if that data is not empty.`;
+  return joinSentences(
+    isDataConfirmed
+      ? `The data of ${names} is intact, so back it up first, and keep ${names} running.`
+      : `The data of ${names} seems intact. Back it up first, keep ${names} running, and continue only if that data is not empty.`,
+    orphanedReplicas.length > 0
+      ? `No primary runs for ${formatNameList(orphanedReplicas)}, so a replica must take over before its primary returns without data.`
+      : undefined,
+  );
 }
 
 function joinSentences(...sentences: readonly (string | undefined)[]): string {

@@ -89,13 +89,14 @@ export function classifyMembers(
     const unreadyMs = ready === false ? details.unreadyMs : null;
     const own = causes.filter((cause) => cause.members.includes(name));
     const hasServerWorked = hasWorkedSinceStart(member, pod?.serverAgeMs ?? null);
+    const state = determineState(member, members, own, pod?.serverAgeMs ?? details.unreadyMs);
     return {
       name,
       ageMs,
       serverAgeMs: pod?.serverAgeMs ?? null,
       uniqueFields: pod?.uniqueFields ?? [],
       revision: (exists ? pod?.revision : set?.updateRevision) ?? null,
-      state: determineState(member, members, own, pod?.serverAgeMs ?? details.unreadyMs),
+      state,
       isVoter: voterList?.voters.includes(name) ?? true,
       exists,
       isDown: isMemberDown(member),
@@ -106,7 +107,7 @@ export function classifyMembers(
       hasCrashed: hasCrashed(member),
       cannotStart: hasCrashed(member) || isStoppedByFault(member, own),
       hasStarted: details.containers.some((one) => one.isRunning || one.lastExit !== null),
-      hasOwnFault: hasOwnFault(member, own),
+      hasOwnFault: hasOwnFault(member, own, state),
       mayHoldOnlyCopy: mayHoldOnlyCopy(member, context),
       hasServerWorked,
       hasWorked:
@@ -118,17 +119,23 @@ export function classifyMembers(
   });
 }
 
+/** A server whose container runs may only be slow to open its ports. */
 function isStoppedByFault(member: EvaluatedMember, causes: readonly DiagnosedProblem[]): boolean {
-  return member.phase !== 'Absent' && isMemberDown(member) && causes.some(namesFault);
+  const isStopped = isMemberDown(member) && !findServerContainerState(member)?.isRunning;
+  return member.phase !== 'Absent' && isStopped && causes.some(namesFault);
 }
 
-function hasOwnFault(member: EvaluatedMember, causes: readonly DiagnosedProblem[]): boolean {
+function hasOwnFault(
+  member: EvaluatedMember,
+  causes: readonly DiagnosedProblem[],
+  state: ComparedMember['state'],
+): boolean {
   // Deleting such a pod does not replace it.
   if (member.details.isTerminating || causes.some(({ code }) => code === 'node-not-ready'))
     return false;
   const isDown = isMemberDown(member) || findServerContainerState(member)?.isRunning === false;
   return (
-    (isDown && hasCrashed(member)) ||
+    (isDown && (hasCrashed(member) || state === 'failing')) ||
     isStoppedByFault(member, causes) ||
     causes.some((cause) => cause.code === 'hung' || isOwnError(cause, [member]))
   );

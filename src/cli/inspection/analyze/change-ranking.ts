@@ -12,7 +12,7 @@ import { advisesChangingData } from './causes/volume-causes.ts';
 import { type ChangeContext, classifyMembers } from './change-members.ts';
 import type { AnalysisContext } from './evaluate-member.ts';
 import { adviseReplacingOutdatedPods } from './pod-replacement.ts';
-import { classifyEvidence, isWarningOrCritical, shareMember } from './ranking.ts';
+import { classifyEvidence, isWarningOrCritical, mayDiscardWrites, shareMember } from './ranking.ts';
 import { assessRepairState } from './repair-state.ts';
 import type { DiagnosedProblem } from './schema.ts';
 
@@ -80,13 +80,16 @@ export function addChanges(
   const causes = ranked
     .map((cause) => withdrawRolloutAdvice(cause, context))
     .map((cause) => postponeRepair(cause, changes, analysis));
-  const withLikely = insertLikelyChanges(
+  const inserted = insertLikelyChanges(
     causes,
     likely.map(({ problem }) => problem),
     analysis,
     context,
-  ).map((cause, index) =>
-    index > 0 || isChange(cause) || classifyEvidence(cause, analysis) === 'data-risk'
+  );
+  // The plan for a lone writer continues with the next cause after its backup.
+  const next = inserted.find((cause) => !mayDiscardWrites(cause));
+  const withLikely = inserted.map((cause) =>
+    cause !== next || isChange(cause) || classifyEvidence(cause, analysis) === 'data-risk'
       ? cause
       : adviseReplacingOutdatedPods(cause, context),
   );

@@ -1,5 +1,5 @@
 /** Decides which failing pods may be deleted, so that they return with corrected settings. */
-import { adviseBackup } from '../../../problems/quorum-remedies.ts';
+import { adviseProtectingData } from '../../../problems/quorum-remedies.ts';
 import { REPLACE_POD_ADVICE } from '../../../problems/remedy.ts';
 import { quoteShellArgument } from '../../../util/pure/shell.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
@@ -34,7 +34,10 @@ export function adviseDeletion(
   const subject = isComplete
     ? `the failing ${pods.length === 1 ? 'pod' : 'pods'}`
     : `only ${joinNames(deletable)}`;
-  const backup = risksLastCopy(context) ? `${adviseBackup(context.repair)} ` : '';
+  const backup =
+    risksLastCopy(context) && context.repair.intact.length > 0
+      ? `${adviseProtectingData(context.repair)} `
+      : '';
   return createStep(
     `${backup}Then delete ${subject}, and restart no other member.${isComplete ? '' : ' Run diagnose again afterwards.'}`,
     ...deletable.map(

@@ -4,8 +4,8 @@ import type { LogSignature } from '../../../model/log-schema.ts';
 import { needsMajority } from '../../../model/profile.ts';
 import { hasTrait } from '../../../problems/findings.ts';
 import {
-  adviseBackup,
   adviseEmptyMember,
+  adviseProtectingData,
   adviseRebuild,
   adviseSuspectedRebuild,
   findRemedyWithoutQuorum,
@@ -45,9 +45,7 @@ export function assessRepairState(context: AnalysisContext): RepairState {
     isDataConfirmed: isDataInVote ? confirmed.length > 0 : confirmed.length === running.length,
     stopped: listNames(undamaged.filter((member) => !isRunning(member))),
     orphanedReplicas: listNames(
-      running.filter(
-        (one) => one.server?.replication?.role === 'replica' && !hasRunningPrimary(one, members),
-      ),
+      running.filter((one) => getDataRole(one) === 'replica' && !hasRunningPrimary(one, members)),
     ),
     hasRunningMajority: isDataInVote && running.length >= majority,
   };
@@ -137,5 +135,5 @@ function describeEphemeralData(state: RepairState): string {
   const risk = 'The pods have no persistent volume, so a new pod starts without data.';
   return state.intact.length === 0
     ? `${risk} If the ensemble has held data, copy it out of the pods before you delete one.`
-    : `${risk} ${adviseBackup(state)} Let one new pod at a time start and rejoin, because members without data could form a majority.`;
+    : `${risk} ${adviseProtectingData(state)} Let one new pod at a time start and rejoin, because members without data could form a majority.`;
 }
