@@ -25,8 +25,10 @@ export interface RepairState {
   readonly stopped: readonly string[];
   /** The running replicas whose primary does not run. */
   readonly orphanedReplicas: readonly string[];
-  /** True if the undamaged members that run are already enough for a quorum. */
-  readonly hasRunningMajority: boolean;
+  /** The undamaged voters that run or can start. Any of them may have been emptied a moment ago. */
+  readonly candidates: readonly string[];
+  /** The number of voters that can overrule the others' data. Null if no vote decides which data wins. */
+  readonly majority: number | null;
 }
 
 const RESTORE_QUORUM_FIRST =
@@ -133,25 +135,40 @@ export function adviseSuspectedRebuild(rebuild: Rebuild, { quorum }: RepairState
 }
 
 /**
- * Advises the one step with which a member may start without data while there is no quorum. That step
- * is offered only while the running members are a minority and include one with data, so the members
- * without data remain a minority too.
+ * Returns true if the undamaged voters, other than the `failing` ones, are too few for a quorum. As one of them
+ * has data, the members without data then remain a minority if one more member is emptied.
  */
+export function needsAnotherMember(
+  { candidates, majority }: RepairState,
+  failing: readonly string[],
+): boolean {
+  return (
+    majority === null || candidates.filter((name) => !failing.includes(name)).length < majority
+  );
+}
+
+/** Advises the one step with which a member may start without data while there is no quorum. */
 export function adviseEmptyMember(
   member: string,
   steps: string,
   recovery: string,
   state: RepairState,
 ): string {
-  const { intact, stopped, hasRunningMajority } = state;
+  const { intact, stopped, candidates } = state;
   const names = formatNameList(intact);
   if (intact.length === 0) {
     return stopped.length > 0
       ? `No running member has intact data, so empty no member. First bring back ${formatNameList(stopped)}, which may have the only intact copy, and then run diagnose again. If that is impossible, back up every volume. ${recovery}`
       : `No member has intact data, so empty none of them. Back up every volume. ${recovery}`;
   }
-  if (hasRunningMajority)
-    return `Back up the data of ${names}, and empty no member yet. The running members are enough for a quorum, and one of them may be without data already. Run diagnose again after a minute, and if they still have no quorum, repair what keeps them apart.`;
+  if (!needsAnotherMember(state, [member])) {
+    const missing = formatNameList(candidates.filter((name) => stopped.includes(name)));
+    const next =
+      missing === ''
+        ? 'Run diagnose again after a minute, and if they still have no quorum, repair what keeps them apart.'
+        : `Let ${missing} start, and run diagnose again. Only if that is impossible, keep ${missing} stopped, and repair one member as quorum-probe explain describes for this cause.`;
+    return `Back up the data of ${names}, and empty no member yet. The undamaged members are enough for a quorum, and one of them may be without data already. ${next}`;
+  }
   return joinSentences(
     adviseProtectingData(state),
     stopped.length > 0

@@ -1,5 +1,6 @@
 // Incidents in which most members fail, so that the repair takes several steps and has no quorum to rely on.
 import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
 import {
   closeSync,
   cpSync,
@@ -70,6 +71,23 @@ function backUpIntactMembers(deployment: Deployment, damaged: ReadonlySet<string
   };
 }
 
+/** Records that one of two damaged members is emptied. The second one must wait until writes commit again. */
+async function assertSafeToEmpty(
+  { setup, servers }: Deployment,
+  damaged: Set<string>,
+  pod: string,
+): Promise<void> {
+  assert.ok(damaged.delete(pod), `${pod} is not damaged`);
+  if (damaged.size > 0) return;
+  const pickAddress = () => servers.addresses.get('db-2') ?? assert.fail('db-2 has no address');
+  const [lane = assert.fail('the setup has no lane')] = setup.listLanes({
+    ...servers,
+    pickAddress,
+  });
+  const client = await lane.connect(randomUUID());
+  await client.write(0).finally(() => client.close());
+}
+
 const TWO_CORRUPT_LOGS: Incident = {
   title: 'two transaction logs are corrupt',
   alert: 'QuorumLost',
@@ -86,7 +104,7 @@ const TWO_CORRUPT_LOGS: Incident = {
     const resync: ProseStep = {
       says: /repair (?:only )?(db-\d): move version-2 .* and restart the pod/,
       async act(pod = '') {
-        assert.ok(damaged.delete(pod), `${pod} is not damaged`);
+        await assertSafeToEmpty(deployment, damaged, pod);
         await moveToBackup(deployment, pod, 'version-2');
         await run(`kubectl delete pod ${pod}`);
       },
@@ -187,7 +205,7 @@ const TWO_CORRUPT_WALS: Incident = {
     const replace: ProseStep = {
       says: /repair (?:only )?(db-\d): move its data directory to a backup folder, (register it again)?.*?--initial-cluster-state=existing/,
       async act(pod = '', registers = '') {
-        assert.ok(damaged.delete(pod), `${pod} is not damaged`);
+        await assertSafeToEmpty(deployment, damaged, pod);
         if (registers !== '') await registerAgain(pod);
         await shell.run(
           `${USE_ON_DELETE}; kubectl set env ${TARGET} -c etcd ETCD_INITIAL_CLUSTER_STATE=existing`,

@@ -1,5 +1,5 @@
 /** Decides which failing pods may be deleted, so that they return with corrected settings. */
-import { adviseProtectingData } from '../../../problems/quorum-remedies.ts';
+import { adviseProtectingData, needsAnotherMember } from '../../../problems/quorum-remedies.ts';
 import { REPLACE_POD_ADVICE } from '../../../problems/remedy.ts';
 import { quoteShellArgument } from '../../../util/pure/shell.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
@@ -58,9 +58,15 @@ function selectDeletable(
   const idle = pods.filter(({ mayVote, mayHoldOnlyCopy }) => !mayVote && !mayHoldOnlyCopy);
   if (!risksLastCopy(context)) return idle;
   // Only one member without data may start at a time, and only beside one that has the data.
-  const { intact, hasRunningMajority } = context.repair;
+  const { intact } = context.repair;
   if (intact.length === 0) return idle.filter(({ hasStarted }) => !hasStarted).slice(0, 1);
-  return hasRunningMajority ? [] : idle.filter(({ name }) => !intact.includes(name)).slice(0, 1);
+  const empty = idle.filter(({ name }) => !intact.includes(name));
+  return needsAnotherMember(
+    context.repair,
+    empty.map(({ name }) => name),
+  )
+    ? empty.slice(0, 1)
+    : [];
 }
 
 function describeKeptPods({ repair }: ChangeContext, pods: readonly ComparedMember[]): string {

@@ -35,7 +35,7 @@ export function assessRepairState(context: AnalysisContext): RepairState {
   // A member without a vote cannot lead, so the others would not copy its data.
   const undamaged = members
     .filter(({ name }) => !isDataInVote || (voterList?.voters.includes(name) ?? true))
-    .filter((member) => !hasLostData(member, context));
+    .filter((member) => !hasLostData(member));
   const running = undamaged.filter(isRunning);
   const confirmed = running.filter(hasShownData);
   const majority = voterList ? getMajority(voterList) : computeMajorityThreshold(members.length);
@@ -43,26 +43,37 @@ export function assessRepairState(context: AnalysisContext): RepairState {
     quorum: hasQuorum ? 'present' : isQuorumLost ? 'lost' : 'unknown',
     intact: listNames(isDataInVote && confirmed.length > 0 ? confirmed : running),
     isDataConfirmed: isDataInVote ? confirmed.length > 0 : confirmed.length === running.length,
-    stopped: listNames(undamaged.filter((member) => !isRunning(member))),
+    stopped: listNames(undamaged.filter((one) => !isRunning(one) && mayHaveData(one, context))),
     orphanedReplicas: listNames(
       running.filter((one) => getDataRole(one) === 'replica' && !hasRunningPrimary(one, members)),
     ),
-    hasRunningMajority: isDataInVote && running.length >= majority,
+    candidates: listNames(undamaged.filter((member) => !waitsForEarlierPod(member, context))),
+    majority: isDataInVote ? majority : null,
   };
 }
 
-function hasLostData(member: EvaluatedMember, context: AnalysisContext): boolean {
-  const isDamaged = [member.log, member.dataLog].some((log) => {
+function hasLostData(member: EvaluatedMember): boolean {
+  const hasLoggedDamage = [member.log, member.dataLog].some((log) => {
     const signature = log?.match?.signature;
     return signature?.rebuild !== undefined && !signature.suspected;
   });
-  const isGone = member.phase === 'Absent' || member.node === null;
-  return (
-    (isDamaged && (isInQuorum(member) !== true || !isRunning(member))) ||
-    lacksVolume(member) ||
-    getDataRole(member) === 'unassigned' ||
-    (isGone && !context.hasPersistentVolumes)
-  );
+  // The volume of a terminating pod may have been emptied since its server logged the damage.
+  const isDamaged =
+    hasLoggedDamage &&
+    !member.details.isTerminating &&
+    (isInQuorum(member) !== true || !isRunning(member));
+  return isDamaged || lacksVolume(member) || getDataRole(member) === 'unassigned';
+}
+
+function mayHaveData({ node }: EvaluatedMember, context: AnalysisContext): boolean {
+  return context.hasPersistentVolumes || node !== null;
+}
+
+function waitsForEarlierPod(member: EvaluatedMember, context: AnalysisContext): boolean {
+  const isBlocked = context.members
+    .slice(0, context.members.indexOf(member))
+    .some((earlier) => earlier.phase !== 'Absent' && earlier.ready !== true);
+  return member.phase === 'Absent' && !context.isParallel && isBlocked;
 }
 
 function isRunning(member: EvaluatedMember): boolean {

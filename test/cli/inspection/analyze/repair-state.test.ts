@@ -39,7 +39,8 @@ const LOST: RepairState = {
   isDataConfirmed: true,
   stopped: [],
   orphanedReplicas: [],
-  hasRunningMajority: false,
+  candidates: ['zk-2'],
+  majority: 2,
 };
 
 const PRESUPPOSES_QUORUM =
@@ -162,6 +163,11 @@ const keepPending =
       sidecarFindings: [],
     };
   };
+const terminate: Edit = (pod) => ({
+  ...pod,
+  details: pod.details && { ...pod.details, isTerminating: true },
+});
+const clearLog: Edit = (pod) => ({ ...pod, log: null });
 const UNBOUND = keepPending(
   '0/1 nodes are available: pod has unbound immediate PersistentVolumeClaims.',
 );
@@ -169,13 +175,18 @@ const CORDONED = keepPending('0/1 nodes are available: 1 node(s) were unschedula
 
 for (const [situation, edits, expected] of [
   ['two logs are corrupt', {}, /^The data of zk-2 is intact.*repair only zk-0: move version-2/],
+  [
+    'an emptied member is still starting',
+    { 'zk-0': clearLog },
+    /empty no member yet.*Let zk-0 start/,
+  ],
   ['all logs are corrupt', { 'zk-2': copyStateOf(0) }, /^No member has intact data/],
   [
     'the third member is stopped',
     { 'zk-2': CORDONED },
     /^No running member.*First bring back zk-2/,
   ],
-  ['an undamaged member is stopped', { 'zk-1': CORDONED }, /Bring back zk-1 if you can.*only zk-0/],
+  ['an undamaged member is stopped', { 'zk-1': CORDONED }, /empty no member yet.*Let zk-1 start/],
   [
     'an emptied member has not rejoined',
     { 'zk-0': copyStateOf(2) },
@@ -201,6 +212,14 @@ for (const [situation, edits, expected] of [
     assert.match(await adviseAfter(t, edits), expected);
   });
 }
+
+test('no member is emptied while a damaged pod terminates, because that pod may be empty already', async (t) => {
+  const { causes } = await diagnoseSaved(t, INCIDENT, (pod) =>
+    pod.facts.name === 'zk-0' ? terminate(pod, []) : pod,
+  );
+  const corrupt = causes.find(({ code }) => code === 'corrupt-transaction-log');
+  assert.match(corrupt?.remedy ?? '', /empty no member yet/);
+});
 
 test('removed pods without volumes return one at a time', async (t) => {
   const { causes } = await diagnoseSaved(t, 'scaled-to-one-after-install', (pod) => ({
