@@ -30,6 +30,7 @@ const NODE_ONLY = [
   'acceptance.test.ts',
   'closed-ports.test.ts',
   'drills-installed.test.ts',
+  'drills-majority.test.ts',
   'drills-upgraded.test.ts',
   'dual-stack.test.ts',
   'network-policies.test.ts',

@@ -651,3 +651,87 @@
   do: Expect the warning `client-connection-limit` instead, as in 0.7.0.
   gone: []
   after: 0.8.0
+- what: QuorumTwoLeaders fires only if the samples of two writers overlap by at least 25 s. The rule has no `for`, reads the new record `cluster_namespace_ensemble:concurrent_writers:count`, and resolves a minute or two later.
+  wasWrong: A replaced leader or a planned Redis failover could page as a split brain, mostly with scrapes every 60 s.
+  why: Prometheus keeps the last sample of a former writer beside that of its successor.
+  do: If you patch that rule's `for`, remove the patch. If you copied the rules, copy the new record too.
+  gone: []
+  after: 0.8.0
+- what: QuorumLost ignores an election that only one or two scrapes have seen, and QuorumNoLeader counts a replaced pod once. With scrapes every 30 or 60 s, QuorumLost can fire up to one interval later.
+  wasWrong: An election paged while another member had long been out of the quorum. Without staleness markers, a replaced follower paged if the leader had no sidecar.
+  why: The members' last samples do not show that their states overlapped.
+  do: Scrape every 15 s for the earliest page.
+  gone: []
+  after: 0.8.0
+- what: The annotation `details` of QuorumLost and QuorumWritesFailing lists "Current findings" instead of "Recent findings".
+  wasWrong: It listed findings that had ended before the outage, which pointed to a wrong cause.
+  why: Only current findings tell whether pods are gone, servers have stopped, or the network has failed.
+  do: If a template of your own parses that annotation, change the words.
+  gone: []
+  after: 0.8.0
+- what: "`rollout` stops at a replaced pod whose client port a NetworkPolicy has newly closed, and `diagnose` then exits with 1."
+  wasWrong: A renamed port let `rollout` close the client port of every pod and exit with 0.
+  why: Each replaced pod is now checked with a test connection before the next eviction.
+  do: Correct the policy or the template. If you close the port on purpose, add `--accept-risk policy-blocks-clients`.
+  gone: []
+  after: 0.8.0
+- what: If a NetworkPolicy isolates the members' egress and a DNS lookup fails, `rollout` refuses with `policy-blocks-peers`, and `diagnose` exits with 1.
+  wasWrong: Both called the ensemble healthy, although a restarted member could not resolve its peers.
+  why: Kubernetes makes no exception for DNS.
+  do: Allow egress to UDP and TCP port 53. Members that use only addresses get just a warning.
+  gone: []
+  after: 0.8.0
+- what: Behind the proxy of a mesh other than Istio, such as Linkerd, NetworkPolicies are reported as `policies-not-checked`, and cause no refusal.
+  wasWrong: The check judged the servers' ports, although the traffic may use a port of the proxy.
+  why: quorum-probe does not know which ports those proxies use.
+  do: Check yourself that your policies allow the mesh's traffic.
+  gone: []
+  after: 0.8.0
+- what: "`rollout` only warns about a missing headless Service if nothing shows that the members use its names, and no longer refuses a template that reopens a closed client port."
+  wasWrong: It refused healthy Sentinels that use only addresses, and an update that was the repair.
+  why: An unknown member list is no evidence.
+  do: Remove `--accept-risk rejoin-at-risk` if you added it for such Sentinels.
+  gone: []
+  after: 0.8.0
+- what: The separate NetworkPolicy that `inject` prints selects only the pods that its owner selects too.
+  wasWrong: It could isolate running pods that lacked a label of the new template, and leave only port 4888 open.
+  why: Every NetworkPolicy isolates the pods that it selects.
+  do: If you created the policy `NAME-quorum-probe`, run the printed command again.
+  gone: []
+  after: 0.8.0
+- what: "Without a quorum, `diagnose` advises backing up the intact members and repairing one damaged member at a time. It prints no step that needs a quorum."
+  wasWrong: The remedy asked for a quorum that could not exist, or let members with new volumes outvote the last copy of the data.
+  why: The remedies were written for one failed member.
+  do: If a signature of your own empties a member, give it the field `rebuild`.
+  gone: []
+  after: 0.8.0
+- what: "`diagnose` ranks a server's own error above a suspicion about that member, and above `duplicate-leader` or `data-diverged` while no member can commit. It reports `command-returns` only for a server that has not run."
+  wasWrong: An effect of the error came first, and hid its remedy.
+  why: The rank followed the code instead of the evidence.
+  do: If a script reads the first cause, expect the code of the log's error.
+  gone: []
+  after: 0.8.0
+- what: "`diagnose` reports `revision-changed` as critical if the changed pods cannot be scheduled or started, and prints `kubectl delete pod` for a failing pod with an earlier template. It prints no such command for a pod that may hold the only copy of its data."
+  wasWrong: The change was only a note, and the advice repeated after the template had been corrected.
+  why: Only a crash counted as a failure of a revision.
+  do: Run `diagnose` again after each step.
+  gone: []
+  after: 0.8.0
+- what: "`diagnose` reports `scaled-beyond-voters` only if a configured member list lacks the pod."
+  wasWrong: It advised scaling away a crashed member that the other servers had dropped from their list.
+  why: A list that the servers maintain does not show that the StatefulSet has grown.
+  do: Follow the cause that the pod's log shows.
+  gone: []
+  after: 0.8.0
+- what: "`diagnose` reports `accepts-writes-alone` for a Redis master that has lost its Sentinels and replicas, even without a sidecar."
+  wasWrong: The plan had no backup, and restoring the other pods discarded writes.
+  why: Only the sidecar tested for such a master.
+  do: Back up the master before you restore the other pods.
+  gone: []
+  after: 0.8.0
+- what: "`diagnose` reports `start-failed` for a log that ends with any error of a shell that names a line number."
+  wasWrong: It found no known error, and advised raising the log level.
+  why: Only a list of words was recognized.
+  do: Correct the quoted line of the script.
+  gone: []
+  after: 0.8.0
