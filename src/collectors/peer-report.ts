@@ -3,7 +3,7 @@
 import type { MemberReport, PeerResponse, PossiblyIncompleteList } from '../model/evidence.ts';
 import { LINK_STATES, MESH_KINDS } from '../model/link.ts';
 import { type SharedQuorumValues, selectSharedQuorumFields } from '../model/member-report.ts';
-import { PRIMARY_STATES, REPLICATION_ROLES, type WatchedPrimary } from '../model/server-status.ts';
+import type { WatchedPrimary } from '../model/server-status.ts';
 import { CHECK_RESULTS } from '../model/stop-checks.ts';
 import {
   COORDINATOR_HEARTBEATS,
@@ -13,6 +13,8 @@ import {
   PEER_REACHABILITY_STATES,
   PEER_SIDECARS_STATES,
   PEER_STATUSES,
+  PRIMARY_STATES,
+  REPLICATION_ROLES,
   SCHEMA_VERSION,
   SERVER_FAULTS,
   type ServerFault,

@@ -1,7 +1,6 @@
 import * as z from 'zod';
 import { OUTAGE_REASONS } from '../problems/outage-reasons.ts';
 import { LINK_STATES, MESH_KINDS } from './link.ts';
-import { PRIMARY_STATES, REPLICATION_ROLES } from './server-status.ts';
 import { CHECK_RESULTS } from './stop-checks.ts';
 import {
   COORDINATOR_HEARTBEATS,
@@ -13,6 +12,8 @@ import {
   PEER_REACHABILITY_STATES,
   PEER_SIDECARS_STATES,
   PEER_STATUSES,
+  PRIMARY_STATES,
+  REPLICATION_ROLES,
   SERVER_FAULTS,
   SERVER_MODES,
   SHUTDOWN_REQUEST_STATES,
@@ -220,9 +221,9 @@ export const envoyResponseSchema = z.discriminatedUnion('kind', [
 const definePartialList = <Entry extends z.ZodType>(entry: Entry) =>
   z.strictObject({ entries: z.array(entry).max(512), isWhole: z.boolean() });
 
-/** Validates a `WatchedPrimary`. `server-status.ts` documents the fields. */
 export const watchedPrimarySchema = z.strictObject({
   group: printableTextSchema,
+  /** Identifies the server's process, because the voters can know one server by different addresses. */
   id: printableTextSchema,
   address: printableTextSchema,
   state: z.enum(PRIMARY_STATES),

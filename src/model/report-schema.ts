@@ -6,7 +6,6 @@ import { ADDED_LATER, convertToJsonSchema } from './added-fields.ts';
 import { ensembleReportSchema } from './ensemble-schema.ts';
 import { PEER_RESPONSE_KINDS } from './evidence.ts';
 import { LINK_STATES, MESH_INBOUND_MODES, MESH_KINDS } from './link.ts';
-import { PRIMARY_STATES, REPLICATION_ROLES, SERVER_ROLES, SERVER_STATES } from './server-status.ts';
 import { CHECK_RESULTS } from './stop-checks.ts';
 import {
   CHECK_STATUSES,
@@ -19,9 +18,13 @@ import {
   PEER_REACHABILITY_STATES,
   PEER_SIDECARS_STATES,
   PEER_STATUSES,
+  PRIMARY_STATES,
+  REPLICATION_ROLES,
   SCHEMA_VERSION,
   SERVER_FAULTS,
   SERVER_MODES,
+  SERVER_ROLES,
+  SERVER_STATES,
   SHUTDOWN_REQUEST_STATES,
   VOTE_EVIDENCE,
 } from './vocabulary.ts';

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { REFUSAL_CODES } from '../problems/write-effects.ts';
-import { SERVER_ROLES } from './server-status.ts';
+import { SERVER_ROLES } from './vocabulary.ts';
 
 /**
  * The status protocol that uses the `srvr` command. It is the default for older custom profiles,

@@ -138,3 +138,39 @@ export type PeerSidecarsState = (typeof PEER_SIDECARS_STATES)[number];
  */
 export const COORDINATOR_HEARTBEATS = ['recent', 'late', 'stopped', 'never-seen'] as const;
 export type CoordinatorHeartbeats = (typeof COORDINATOR_HEARTBEATS)[number];
+
+export const SERVER_STATES = [
+  /** The server reports that it is part of a working cluster. This can be stale after a network partition. */
+  'serving',
+  /** The server reports that it cannot serve, for example because it has no leader or is sealed. */
+  'not-serving',
+  /** The server listens but did not respond before the timeout. */
+  'unresponsive',
+  /** The server rejected the credentials, or requires credentials that quorum-probe does not have. */
+  'unauthorized',
+  /** The request failed in another way, or quorum-probe did not understand the response. */
+  'unknown',
+] as const;
+
+export const SERVER_ROLES = ['leader', 'follower', 'observer', 'standalone'] as const;
+
+/**
+ * The maximum length of a member list that a server reports. A longer list is ignored, because no
+ * supported system recommends more members.
+ */
+export const MAX_SERVER_MEMBERS = 1_000;
+
+/**
+ * What a server has shown about the copies of the data that its stop affects, from best to worst.
+ * - `replicated`: all that data has a working copy on another member.
+ * - `unreplicated`: some data is configured to have no second copy.
+ * - `degraded`: some of the configured copies are missing.
+ * - `unavailable`: some data has no working copy at all.
+ */
+export const REDUNDANCY_LEVELS = ['replicated', 'unreplicated', 'degraded', 'unavailable'] as const;
+
+/** An `unassigned` server is responsible for no data. */
+export const REPLICATION_ROLES = ['primary', 'replica', 'unassigned', 'unknown'] as const;
+
+/** A primary is `lost` if the voter has regarded it as down for longer than a failover takes. */
+export const PRIMARY_STATES = ['working', 'unsettled', 'lost'] as const;

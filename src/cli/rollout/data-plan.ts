@@ -1,6 +1,7 @@
 /** Plans around the data that replicates outside the quorum: its primaries and its copies. */
-import { REDUNDANCY_LEVELS, type Redundancy } from '../../model/server-status.ts';
+import type { Redundancy } from '../../model/server-status.ts';
 import { blocksStop } from '../../model/stop-checks.ts';
+import { REDUNDANCY_LEVELS } from '../../model/vocabulary.ts';
 import { assessStop } from '../../quorum/stop/assess-stop.ts';
 import { REDUNDANCY_DESCRIPTIONS } from '../../quorum/stop/data-checks.ts';
 import type { Refusal } from './refusals.ts';

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { REDUNDANCY_LEVELS } from '../../model/server-status.ts';
+import { REDUNDANCY_LEVELS } from '../../model/vocabulary.ts';
 import { sanitizeLine } from '../../util/terminal.ts';
 import { type StatefulSetObject, tryParseJson } from '../kubernetes/objects.ts';
 import { usesOnDeleteStrategy } from '../kubernetes/stateful-set.ts';

@@ -3,11 +3,8 @@
  * up, so a node counts as up only while its heartbeat advances between readings.
  */
 
-import {
-  createServerStatus,
-  MAX_SERVER_MEMBERS,
-  type ServerStatus,
-} from '../../model/server-status.ts';
+import { createServerStatus, type ServerStatus } from '../../model/server-status.ts';
+import { MAX_SERVER_MEMBERS } from '../../model/vocabulary.ts';
 import { formatNameList } from '../../util/pure/lists.ts';
 
 /** One row of `system_views.gossip_info`. */

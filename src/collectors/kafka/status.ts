@@ -1,10 +1,10 @@
 import {
   createServerStatus,
-  MAX_SERVER_MEMBERS,
   type ServerMember,
   type ServerStatus,
 } from '../../model/server-status.ts';
 import { isLoopback } from '../../model/socket.ts';
+import { MAX_SERVER_MEMBERS } from '../../model/vocabulary.ts';
 import type {
   ClusterDescription,
   Controller,

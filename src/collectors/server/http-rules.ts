@@ -1,11 +1,11 @@
 import type { HttpStatusQuery } from '../../model/profile.ts';
 import {
   createServerStatus,
-  MAX_SERVER_MEMBERS,
   type ServerMember,
   type ServerRole,
   type ServerStatus,
 } from '../../model/server-status.ts';
+import { MAX_SERVER_MEMBERS } from '../../model/vocabulary.ts';
 import { getRefusalCode } from '../../problems/write-effects.ts';
 import { isBuiltInStatusPattern } from '../../profiles/patterns.ts';
 import {

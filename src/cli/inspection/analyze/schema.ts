@@ -3,8 +3,8 @@ import { ADDED_LATER } from '../../../model/added-fields.ts';
 import { ensembleDocumentSchema } from '../../../model/ensemble-schema.ts';
 import { MESH_KINDS } from '../../../model/link.ts';
 import { reportSchema } from '../../../model/report-schema.ts';
-import { REPLICATION_ROLES } from '../../../model/server-status.ts';
 import type { Immutable } from '../../../model/vocabulary.ts';
+import { REPLICATION_ROLES } from '../../../model/vocabulary.ts';
 import { SEVERITIES } from '../../../problems/severity.ts';
 
 const text = z.string();

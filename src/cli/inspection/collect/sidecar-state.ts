@@ -1,7 +1,7 @@
 /** Reads what only a sidecar knows: the outages that page, and the member's past. The input is untrusted. */
 import * as z from 'zod';
-import { SERVER_STATES } from '../../../model/server-status.ts';
 import type { Immutable } from '../../../model/vocabulary.ts';
+import { SERVER_STATES } from '../../../model/vocabulary.ts';
 import { getField, getList } from '../../../util/pure/json-fields.ts';
 import { reportedCodeSchema } from './sidecar-findings.ts';
 
