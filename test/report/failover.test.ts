@@ -60,8 +60,8 @@ test('a replica that has never synced is reported as a risk to the data', () => 
   const pods = [serveFailover({ dataRisks: ['a failover would promote it'] }), REPLICA, REPLICA];
   const ensemble = startEnsemble(redisSentinel);
   assert.equal(ensemble.run(40, pods)[0]?.verdict, 'healthy', 'a first sync is no fault');
-  const [report] = ensemble.run(10, pods);
-  const { summary, remedy } = getFinding(report, 'no-failover-candidate');
+  ensemble.run(10, pods);
+  const { summary, remedy } = getFinding(ensemble.getReport(0), 'no-failover-candidate');
   assert.match(summary, /erases/);
   assert.match(remedy, /back up.*replica-priority 0/);
 });

@@ -37,9 +37,11 @@ function startMember(settings: Partial<EvaluationSettings> = {}) {
   let nowMs = 0;
   return (seconds: number, rows: readonly Socket[], lookups: Lookups, asked = {}): Report => {
     for (let second = 0; second < seconds; second += 1, nowMs += 1_000) {
-      const names = new Map(
-        [POD, ...PEERS].map((address, at) => [NAMES[at], answer(lookups[at], address, nowMs)]),
-      );
+      const names = new Map([
+        [NAMES[0], answer(lookups[0], POD, nowMs)],
+        [NAMES[1], answer(lookups[1], PEERS[0], nowMs)],
+        [NAMES[2], answer(lookups[2], PEERS[1], nowMs)],
+      ]);
       scans.scan(nowMs, rows, { names, asked });
     }
     return scans.last().report;
@@ -120,8 +122,8 @@ test('a leader whose followers were deleted is unready without being called isol
 });
 
 test('one deleted pod keeps its usual findings, with the remedy for a missing pod', () => {
-  const rows = [...member(POD, 'leader'), FOLLOWERS[0], unanswered(FOLLOWERS[1], 5)];
-  const [published, mayBeHidden] = [false, true].map((bootstrap) => {
+  const rows = LEADING.map((one) => (one.remote.address === PEERS[1] ? unanswered(one, 5) : one));
+  const [published = '', mayBeHidden = ''] = [false, true].map((bootstrap) => {
     const run = startMember({ bootstrap });
     run(10, LEADING, INTACT);
     const report = run(20, rows, ['published', 'published', 'missing']);

@@ -146,7 +146,8 @@ test('a server that knows no other member is not taken for a stuck resize', () =
   const ensemble = startEnsemble(redisCluster, {
     lists: [ADDRESSES, ADDRESSES, [...ADDRESSES, '10.0.0.4']],
   });
-  const report = ensemble.run(20, [serve(), serve(), { status: ALONE }]).at(-1);
+  ensemble.run(20, [serve(), serve(), { status: ALONE }]);
+  const report = ensemble.getReport(2);
   for (const code of ['server-not-serving', 'member-list-mismatch'])
     assert.match(getFinding(report, code).remedy, /^The server says that it knows no other member/);
 });

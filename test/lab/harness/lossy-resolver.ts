@@ -19,8 +19,8 @@ const socket = createSocket('udp4');
 socket.on('message', (query, client) => {
   const labels: string[] = [];
   let at = 12;
-  for (; query[at] > 0; at += 1 + query[at])
-    labels.push(query.toString('latin1', at + 1, at + 1 + query[at]));
+  for (; query.readUInt8(at) > 0; at += 1 + query.readUInt8(at))
+    labels.push(query.toString('latin1', at + 1, at + 1 + query.readUInt8(at)));
   const type = query.readUInt16BE(at + 1);
   const found = zone[labels.join('.')];
   const question = `${client.address} ${type} ${labels.join('.')}`;
@@ -29,7 +29,8 @@ socket.on('message', (query, client) => {
     'unknown-names': found === undefined,
     repeated: answered.has(question),
   };
-  if (isDropped[dropped[client.address]]) return;
+  const fault = dropped[client.address];
+  if (fault !== undefined && isDropped[fault]) return;
   answered.add(question);
   // The record points to the question's name, and has the class IN and a TTL of 5 s (RFC 1035, 4.1).
   const record =

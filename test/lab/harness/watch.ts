@@ -137,6 +137,6 @@ function merge(state: PodState, sample: Sample): PodState {
   }
 }
 
-export function hasFinding({ report }: PodState, codes: readonly string[]): boolean {
-  return report?.findings.some(({ code }) => codes.includes(code)) ?? false;
+export function hasFinding(state: PodState | undefined, codes: readonly string[]): boolean {
+  return state?.report?.findings.some(({ code }) => codes.includes(code)) ?? false;
 }

@@ -60,13 +60,13 @@ describe('the first finding', { skip }, () => {
         await resolver.publish(fabric.pods);
       },
     });
-    const [survivor, ...others] = ensemble.fabric.pods;
-    for (const pod of others) await ensemble.fabric.isolate(pod);
+    const { pods } = ensemble.fabric;
+    for (const pod of pods.slice(1)) await ensemble.fabric.isolate(pod);
     await waitForFirst(ensemble, 0, 'isolated', 'stalled-link', 'peer-connecting');
-    await resolver?.publish([survivor]);
+    await resolver?.publish(pods.slice(0, 1));
     await waitForFirst(ensemble, 0, 'members-unresolved');
     const state = ensemble.watch.states[0];
-    assert.equal(state.readyz, 503);
+    assert.equal(state?.readyz, 503);
     assert.ok(!hasFinding(state, ['isolated', 'stalled-link', 'peer-connecting', 'silent-peer']));
   });
 
@@ -126,7 +126,7 @@ describe('the first finding', { skip }, () => {
     const { directory, pod, server } = member;
     await server.start();
     startAgent(await stageAgent(), directory, pod, ['--ask=server']);
-    await watch.until('the server is ready', TIMEOUT_MS, ([{ readyz }]) => readyz === 200);
+    await watch.until('the server is ready', TIMEOUT_MS, ([state]) => state?.readyz === 200);
     const hold = `const hold = () => net.connect(2181, '${pod.address}').on('error', () => {}).on('close', () => setTimeout(hold, 20)).resume(); for (let i = 0; i < 62; i += 1) hold();`;
     const clients = startInPod(member, 'clients.log', [process.execPath, '-e', hold]);
     await waitForFirst(ensemble, 0, 'client-connection-limit');
@@ -145,7 +145,7 @@ describe('the first finding', { skip }, () => {
     const ensemble = await startEnsemble(defineCluster('redis-server', 'emptied', 1), [ASK]);
     t.after(() => ensemble.stop());
     const [first, emptied] = [getMember(ensemble, 0), getMember(ensemble, 5)];
-    const [, , , master] =
+    const [, , , master = ''] =
       /^.*myself.*$/m.exec((await runCli(emptied, ['CLUSTER', 'NODES'])) ?? '')?.[0].split(' ') ??
       [];
     await emptied.server.stop();
@@ -165,7 +165,7 @@ describe('the first finding', { skip }, () => {
     await ensemble.watch.until(
       'the node is ready',
       TIMEOUT_MS,
-      (states) => states[5].readyz === 200,
+      (states) => states[5]?.readyz === 200,
     );
   });
 });
@@ -182,7 +182,7 @@ describe('a lasting risk', { skip }, () => {
     );
     await replica.server.start();
     const isWarned = ([master]: readonly PodState[]) =>
-      master.report?.findings.some(({ remedy }) => remedy.includes('replica-priority 0')) === true;
+      master?.report?.findings.some(({ remedy }) => remedy.includes('replica-priority 0')) === true;
     await ensemble.watch.until('the risk is reported', TIMEOUT_MS, isWarned);
     await runCli(replica, ['CONFIG', 'SET', 'replica-priority', '0']);
     await ensemble.watch.until('the risk has ended', TIMEOUT_MS, (states) => !isWarned(states));
