@@ -156,7 +156,9 @@ function assertKeptUp(name: string, polls: readonly Poll[]): void {
     ...polls.map(({ atSeconds }, index) => atSeconds - (polls[index - 1]?.atSeconds ?? 0)),
   );
   if (gapSeconds > MAX_POLL_GAP_SECONDS)
-    throw new TimingError(`${name} did not answer for ${gapSeconds} s: run this file on an idle machine`);
+    throw new TimingError(
+      `${name} did not answer for ${gapSeconds} s: run this file on an idle machine`,
+    );
 }
 
 /** Each trial has its index as its namespace. */
@@ -198,10 +200,13 @@ function measureLagSeconds({ delaysSeconds }: Outcome): number {
   return read('QuorumTwoLeaders') - read('QuorumLost');
 }
 
-/** QuorumTwoLeaders must fire before QuorumLost is sent, or within one scrape if those are further apart. */
+/**
+ * QuorumTwoLeaders must fire by the time that QuorumLost is sent, or within one scrape interval if that is
+ * longer. Each of the two times comes from a poll.
+ */
 function isLate(outcome: Outcome): boolean {
   const { intervalSeconds = 0, failedPercent } = outcome.trial.scraping;
-  const maxSeconds = Math.max(GROUP_WAIT_SECONDS, intervalSeconds) + POLL_SECONDS;
+  const maxSeconds = Math.max(GROUP_WAIT_SECONDS, intervalSeconds) + 2 * POLL_SECONDS;
   return failedPercent === undefined && measureLagSeconds(outcome) > maxSeconds;
 }
 
