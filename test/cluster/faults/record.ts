@@ -1,14 +1,12 @@
 // Records the folders of test/fixtures/faults. Run this file with `node --test`, and select faults with --test-name-pattern.
-import { join } from 'node:path';
 import { test } from 'node:test';
+import { getArchivePath } from '../../commands/diagnose/fault-archives.ts';
 import { run } from '../../support/programs.ts';
 import { FAULTS } from './catalogue.ts';
 import { type Fault, saveFault, VIEWER, withFault } from './fault.ts';
 
-const FIXTURES = join(import.meta.dirname, '../../fixtures/faults');
-
 function packFolder(folder: string, name: string): Promise<string> {
-  const archive = join(FIXTURES, `${name}.tar.gz`);
+  const archive = getArchivePath(name);
   return run('tar', ['--sort=name', '--numeric-owner', '-czf', archive, '-C', folder, '.']);
 }
 
