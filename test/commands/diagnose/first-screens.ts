@@ -223,7 +223,11 @@ const POD_SCREENS = {
     proof: /"fast-ssd" not found/,
     fix: /Create that StorageClass/,
   },
-  'shared-volume': { cause: 'shared-volume', proof: /claim shared/, fix: /its own volume/ },
+  'shared-volume': {
+    cause: 'shared-volume',
+    proof: /persistentvolumeclaim\/shared/,
+    fix: /Back up the shared volume.*volumeClaimTemplates/,
+  },
   'ordered-start-deadlock': {
     cause: 'ordered-start-deadlock',
     proof: /OrderedReady/,
