@@ -5,11 +5,11 @@ import { ZTUNNEL_SIGNATURES } from './ztunnel.ts';
 
 /** A master that restarts without its data makes its replicas discard theirs, so a replica must take over first. */
 function defineResync(steps: string, fallback: string) {
-  const resync = `Continue only if CLUSTER NODES or SENTINEL MASTER shows another running member as the master of its data, because an emptied master erases its replicas. Then ${steps}. If no other member has its data, ${fallback} instead.`;
+  const resync = `Continue only if CLUSTER NODES or SENTINEL MASTER shows another running master of its data, because an emptied master erases its replicas. Then ${steps}. If no other member has its data, ${fallback} instead.`;
   return defineRebuild({
-    quorumCheck: 'CLUSTER INFO or SENTINEL CKQUORUM must report it as OK',
-    steps: `if it was a master, wait for the failover. ${resync}`,
-    stepsWithoutQuorum: `if it was a master, promote its replica with CLUSTER FAILOVER TAKEOVER on that replica, or with SENTINEL FAILOVER. ${resync}`,
+    quorumCheck: 'CLUSTER INFO or SENTINEL CKQUORUM must say OK',
+    steps: `if it is still a master, promote its replica with CLUSTER FAILOVER FORCE or SENTINEL FAILOVER. ${resync}`,
+    stepsWithoutQuorum: `if it is still a master, promote its replica with CLUSTER FAILOVER TAKEOVER on that replica, or with SENTINEL FAILOVER. ${resync}`,
     recovery: `On the last master of the data, ${fallback}, and start that member first.`,
   });
 }

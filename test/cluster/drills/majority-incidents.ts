@@ -250,12 +250,11 @@ const ALL_MASTERS_CORRUPT: Incident = {
       });
     await Promise.all([...damaged].map((pod) => runRedisCli(deployment, 'shutdown', pod)));
     const resync: ProseStep = {
-      says: /repair (?:only )?(db-\d): if it was a master, (promote its replica with CLUSTER FAILOVER TAKEOVER)?.*move the append-only files/,
-      async act(pod = '', promotes = '') {
+      says: /repair (?:only )?(db-\d): if it is still a master, promote its replica with (CLUSTER FAILOVER \w+).*move the append-only files/,
+      async act(pod = '', failover = '') {
         const replica = replicas.get(pod) ?? assert.fail(`${pod} was no master`);
         const isMaster = async () => /^master/.test(await runRedisCli(deployment, 'role', replica));
-        if (promotes !== '' && !(await isMaster()))
-          await runRedisCli(deployment, 'cluster failover takeover', replica);
+        if (!(await isMaster())) await runRedisCli(deployment, failover, replica);
         // The remedy says to continue only if another member is the master of the data.
         if (!(await isMaster())) return;
         assert.ok(damaged.delete(pod), `${pod} is not damaged`);
@@ -264,7 +263,7 @@ const ALL_MASTERS_CORRUPT: Incident = {
       },
     };
     return {
-      firstLine: /No quorum.*the append-only file is corrupt/,
+      firstLine: /(?:No|lost) quorum.*the append-only file is corrupt/,
       cause: 'corrupt-append-only-file',
       steps: [backUpIntactMembers(deployment, damaged), resync],
     };

@@ -34,6 +34,7 @@ import { listObservations } from './observations.ts';
 import { analyzeNetworkPaths } from './paths.ts';
 import { buildPlan } from './plan.ts';
 import { adaptPolicyAdvice } from './policy-advice.ts';
+import { isQuorumLossReported } from './reported-outages.ts';
 import type { DiagnosedMember, DiagnosedProblem, EnsembleDiagnosis, Health } from './schema.ts';
 import { joinSummary, type SummaryParts, summarizeDiagnosis } from './summary.ts';
 import { blameSidecarForPendingPod } from './unscheduled-sidecar.ts';
@@ -124,7 +125,9 @@ export function analyzeEnsemble(evidence: ParsedEnsembleData): EnsembleAnalysis 
     clientServices,
     profile,
     hasQuorum,
-    isQuorumLost: ensemble?.verdict === 'broken' || members.every(isMemberDown),
+    isQuorumLost:
+      ensemble?.verdict === 'broken' ||
+      (!hasQuorum && (isQuorumLossReported(members) || members.every(isMemberDown))),
     hasPersistentVolumes: !hasPodWithoutVolume(evidence),
     voterList,
   };

@@ -9,6 +9,7 @@ import {
   adviseRebuild,
   adviseSuspectedRebuild,
   findRemedyWithoutQuorum,
+  needsAnotherMember,
   type RepairState,
 } from '../../../problems/quorum-remedies.ts';
 import { getMajority } from '../../../quorum/ensemble/voter-list.ts';
@@ -104,7 +105,11 @@ export function fitRemedyToState(
   const [signature] = affected.flatMap((member) => findLoggedSignature(member, cause.code) ?? []);
   const replacement = state.quorum === 'lost' ? findRemedyWithoutQuorum(cause.code) : undefined;
   if (replacement !== undefined) return { ...cause, remedy: replacement };
-  if (signature?.rebuild !== undefined && state.quorum !== 'unknown') {
+  // The steps without a quorum are safe with one too, so they also apply if only the intact members are known.
+  const isStateKnown =
+    state.quorum !== 'unknown' ||
+    (!signature?.suspected && state.intact.length > 0 && needsAnotherMember(state, cause.members));
+  if (signature?.rebuild !== undefined && isStateKnown) {
     const remedy = signature.suspected
       ? adviseSuspectedRebuild(signature.rebuild, state)
       : adviseRebuild(signature.rebuild, cause.members, state);

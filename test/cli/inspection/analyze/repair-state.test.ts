@@ -44,7 +44,7 @@ const LOST: RepairState = {
 };
 
 const PRESUPPOSES_QUORUM =
-  /(?:check|until|if) (?:that )?(?:the|they)\b[^.]* have a quorum(?! without it, or)|members have a quorum, so|can tolerate a failure|while there is a quorum,|quorum-probe rollout|member (?:remove|add)\b|alarm disarm|wait for the failover/i;
+  /(?:check|until|if) (?:that )?(?:the|they)\b[^.]* have a quorum(?! without it, or)|members have a quorum, so|can tolerate a failure|while there is a quorum,|quorum-probe rollout|member (?:remove|add)\b|alarm disarm|FAILOVER FORCE/i;
 const DISCARDS_DATA =
   /\bmove (?:version-2|its data|their data|dump\.rdb|nodes\.conf|(?:all|the) append-only|this member's data|only the segment)|\.sh format/;
 
