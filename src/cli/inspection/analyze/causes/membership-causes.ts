@@ -137,7 +137,7 @@ export function findMembersWithWrongList(context: AnalysisContext): DiagnosedPro
       summary: `The working members agree on the voters, but the list of ${names} differs.`,
       cause: 'A member cannot join a leader whose followers are no majority by its own list.',
       remedy: `Correct ${context.profile.advice.memberList} for ${names}, and restart only ${names}. Do not scale the StatefulSet or roll this list out to the other members.`,
-      evidence: describeVoterLists(members),
+      evidence: describeVoterLists([...wrong, ...members.filter(isRight)]),
     }),
   ];
 }
