@@ -77,7 +77,10 @@ export function serveRedis(
   );
 }
 
+/** A leading sign marks a status or an error, unless it belongs to a number. */
 function encodeReply(reply: FakeReply): string {
   if (Array.isArray(reply)) return `*${reply.length}\r\n${reply.map(encodeReply).join('')}`;
-  return /^[+-]/.test(reply) ? `${reply}\r\n` : `$${Buffer.byteLength(reply)}\r\n${reply}\r\n`;
+  return /^[+-](?!\d)/.test(reply)
+    ? `${reply}\r\n`
+    : `$${Buffer.byteLength(reply)}\r\n${reply}\r\n`;
 }
