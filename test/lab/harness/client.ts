@@ -45,7 +45,9 @@ export async function sendJson(
 export function getReachableAddress({ pod, fabric }: Place): string {
   const expected = statSync(`/run/netns/${fabric.namespace}`, { throwIfNoEntry: false });
   if (expected?.ino === statSync('/proc/self/ns/net').ino) return pod.address;
-  throw new Error(`this client must run in the namespace ${fabric.namespace}; use runInPod instead`);
+  throw new Error(
+    `this client must run in the namespace ${fabric.namespace}; use runInPod instead`,
+  );
 }
 
 /** Returns a function that sends a JSON request to one port of a member. */
