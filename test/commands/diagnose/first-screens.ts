@@ -108,7 +108,7 @@ const SERVER_SCREENS = {
   'other-server-list': {
     cause: 'voter-lists-differ',
     proof: /the list of zookeeper-2 differs/,
-    fix: /Compare the member lists/,
+    fix: /do Change no file yet.*Compare the member lists/,
     commands: ROLLBACK,
   },
   // All three servers accept writes, so a backup must precede the correction of their lists.

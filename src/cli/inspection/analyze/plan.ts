@@ -1,7 +1,7 @@
 /** Reduces the remedies of a diagnosis to one plan, because steps for different causes can undo each other. */
 
 import { hasTrait } from '../../../problems/findings.ts';
-import { REPLACE_POD_ADVICE } from '../../../problems/remedy.ts';
+import { REPLACE_POD_ADVICE, UNCONFIRMED_ADVICE } from '../../../problems/remedy.ts';
 import { lacksVolume } from './causes/event-causes.ts';
 import { isQuotedError } from './causes/log-causes.ts';
 import { advisesChangingData } from './causes/volume-causes.ts';
@@ -81,8 +81,10 @@ export function selectPlan(causes: readonly DiagnosedProblem[]): DiagnosedProble
   const hasLedToFirst = isChange(next) && next.severity === 'critical' && shareMember(first, next);
   const isComplete = first.commands !== undefined || hasTrait(first.code, 'risks-data');
   if (!hasLedToFirst || isComplete || next.commands === undefined) return first;
-  // The rollback says itself which pods to delete.
-  const [repair = ''] = first.remedy.split(` ${REPLACE_POD_ADVICE}`, 1);
+  // The rollback says itself which pods to delete, and which to keep.
+  const [repair = ''] = first.remedy
+    .replace(UNCONFIRMED_ADVICE, 'Change no file yet, because this cause is not confirmed.')
+    .split(` ${REPLACE_POD_ADVICE}`, 1);
   return {
     ...first,
     remedy: `${repair} Or revert the change that ${next.code} shows. ${next.remedy}`,

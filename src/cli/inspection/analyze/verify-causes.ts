@@ -3,6 +3,7 @@
 import { listPeerPorts } from '../../../model/profile.ts';
 import { type Address, acceptsConnectionsAt, type Socket } from '../../../model/socket.ts';
 import { getProblemDefinition, hasRole } from '../../../problems/findings.ts';
+import { UNCONFIRMED_ADVICE } from '../../../problems/remedy.ts';
 import { VOLUME_REPAIR_HINT } from '../../../problems/volume-repair.ts';
 import { quoteShellArgument } from '../../../util/pure/shell.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
@@ -233,7 +234,7 @@ function withholdRiskyRemedy(cause: DiagnosedProblem, facts: Facts): DiagnosedPr
   if (confirmation === undefined) return cause;
   return {
     ...cause,
-    remedy: `Restart no member and change no file yet, because this cause is not confirmed. ${confirmation} If that confirms the cause, quorum-probe explain ${cause.code} shows the repair.`,
+    remedy: `${UNCONFIRMED_ADVICE} ${confirmation} If that confirms the cause, quorum-probe explain ${cause.code} shows the repair.`,
   };
 }
 
