@@ -131,7 +131,7 @@ groups:
       # and even longer if its pod is replaced.
       # A member counts if it was a writer in a sample at least a minute ago, in all samples since, and in one of the
       # last 35 seconds. Two such members overlapped for at least 25 seconds, which is longer than a planned failover
-      # of Redis takes.
+      # of a primary takes.
       # - The first count is for systems with one writer. Sidecars before 0.7.0 report only leaders, and a hung
       #   former leader is out of the quorum.
       # - The second count is for Sentinels that monitor several groups. The value of the gauge identifies the
