@@ -2,7 +2,11 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { buildRecordingRules } from '../../deploy/generate/prometheus/records.ts';
-import { buildAlerts, buildRuleFile } from '../../deploy/generate/prometheus/rules.ts';
+import {
+  buildAlerts,
+  buildRuleFile,
+  type RuleFile,
+} from '../../deploy/generate/prometheus/rules.ts';
 import { DEFAULT_SETTINGS } from '../../deploy/generate/prometheus/settings.ts';
 import { buildDefaultKeepList } from '../../deploy/generate/scraping.ts';
 import {
@@ -145,6 +149,20 @@ function scrapeConfigs(port: number): unknown[] {
   }));
 }
 
+/** The rules about two writers wait through the offset of a range, and the others through `for`. */
+function buildRulesWithoutDelays(): RuleFile {
+  const { groups } = speedUpRules(buildRuleFile(DEFAULT_SETTINGS), Number.POSITIVE_INFINITY);
+  return {
+    groups: groups.map(({ name, rules }) => ({
+      name,
+      rules: rules.map((rule) => ({
+        ...rule,
+        expr: rule.expr.replaceAll(/(\[(\w+)\]) offset \2/g, '$1 offset 1s'),
+      })),
+    })),
+  };
+}
+
 /** Sorts a query result and removes the label that distinguishes the two scrape jobs. */
 function comparable(answer: readonly Series[], expression: string): string[] {
   // The jobs scrape at different moments, so their rates differ slightly.
@@ -185,7 +203,7 @@ test('alerts, recording rules and dashboards show the same with the keep-list as
   t.after(() => targets.close());
   const prometheus = await startPrometheus({
     global: { scrape_interval: '1s', scrape_timeout: '1s', evaluation_interval: '1s' },
-    rules: speedUpRules(buildRuleFile(DEFAULT_SETTINGS), Number.POSITIVE_INFINITY),
+    rules: buildRulesWithoutDelays(),
     scrape_configs: scrapeConfigs(targets.port),
   });
   t.after(() => prometheus.stop());
