@@ -100,7 +100,7 @@ const TWO_CORRUPT_LOGS: Incident = {
         name: /^log\./,
         record: WRITTEN_KEY,
       });
-    await run('kubectl delete pod db-0 db-1');
+    await run('kubectl delete pod db-0 db-1 --wait=false');
     const resync: ProseStep = {
       says: /repair (?:only )?(db-\d): move version-2 .* and restart the pod/,
       async act(pod = '') {
@@ -167,7 +167,7 @@ const UNMATCHED_NODE_SELECTOR: Incident = {
     await shell.run(`
       ${USE_ON_DELETE}
       kubectl patch ${TARGET} -p '{"spec":{"template":{"spec":{"nodeSelector":{"pool":"databases"}}}}}'
-      kubectl delete pod db-0 db-1`);
+      kubectl delete pod db-0 db-1 --wait=false`);
     return { firstLine: /No quorum.*nodeSelector\.pool/, cause: 'pod-unschedulable', steps: [] };
   },
 };
@@ -184,7 +184,7 @@ const TWO_CORRUPT_WALS: Incident = {
         name: /\.wal$/,
         record: WRITTEN_KEY,
       });
-    await shell.run('kubectl delete pod db-0 db-1');
+    await shell.run('kubectl delete pod db-0 db-1 --wait=false');
     const etcdctl = (args: string) =>
       shell.run(
         `etcdctl --endpoints ${servers.addresses.get('db-2')}:2379 --user root:${PASSWORD} ${args}`,
