@@ -4,6 +4,7 @@ import { needsMajority } from '../../model/profile.ts';
 import { isOneShotScan } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import type { Member } from '../../quorum/members/resolve-members.ts';
+import { memoizeByObject } from '../../util/pure/collections.ts';
 import { formatNameList } from '../../util/pure/lists.ts';
 import type { CauseAndRemedy, FindingWithoutSeverity } from './finding.ts';
 
@@ -17,7 +18,8 @@ export function listAbsentPods(evaluation: Evaluation): Member[] {
   // If this pod's own name is missing too, the fault is in the Service or in DNS.
   if (members.some(({ self, answer }) => self && answer !== null && answer.kind !== 'published'))
     return [];
-  // The Service may hide unready pods. A published member without a quorum shows that it does not hide them for that reason.
+  // With `--bootstrap`, the Service may hide a pod that a partition has made unready. If it did, it would
+  // also hide this pod once this member has no quorum, so only then does a missing name prove anything.
   if (settings.bootstrap && quorumStatus.inQuorum.kind !== 'out') return [];
   const responding = new Set(
     peers.flatMap(({ name, reach }) => (reach === 'answered' ? [name] : [])),
@@ -27,9 +29,14 @@ export function listAbsentPods(evaluation: Evaluation): Member[] {
   );
 }
 
+const collectNamesAndAddresses = memoizeByObject(
+  (pods: readonly Member[]): ReadonlySet<string> =>
+    new Set(pods.flatMap(({ name, addresses }) => [name, ...addresses])),
+);
+
 /** Returns true if `peer` is the name or the last address of one of these pods. */
 export function includesPeer(pods: readonly Member[], peer: string): boolean {
-  return pods.some(({ name, addresses }) => name === peer || addresses.includes(peer));
+  return collectNamesAndAddresses(pods).has(peer);
 }
 
 /** Lists the absent pods if they alone explain why this member has no quorum. */

@@ -123,9 +123,8 @@ export function describeMissingPeers(
   peers: readonly ConfiguredPeer[],
 ): string {
   const { observation, settings } = evaluation;
-  const absent = listAbsentPods(evaluation).filter(({ name }) =>
-    peers.some((peer) => peer.name === name),
-  );
+  const names = new Set(peers.map(({ name }) => name));
+  const absent = listAbsentPods(evaluation).filter(({ name }) => names.has(name));
   const existing = peers.filter(({ name }) => !includesPeer(absent, name));
   const groups = groupBy(existing, ({ name, status }) => {
     const report = getPeerReport(observation, name);
