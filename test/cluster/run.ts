@@ -13,6 +13,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fetchTools } from '../deploy/tools.ts';
+import { extractFailureReport } from '../runner/failure-report.ts';
 import { runInLanes } from '../runner/lanes.ts';
 import { getSummaryPath, listReporterOptions, recordSkip } from '../runner/summary.ts';
 import { waitForExit } from '../support/programs.ts';
@@ -112,10 +113,10 @@ async function withCluster(
     const failed = [
       ...(await runInLanes(together, atOnce, run)),
       ...(await runInLanes(alone, 1, run)),
-    ].flatMap(([file, hasPassed]) => (hasPassed ? [] : [file]));
+    ].flatMap(([file, failure]) => (failure === null ? [] : [`\nfailed: ${file}\n${failure}`]));
     const minutes = ((performance.now() - started) / 60_000).toFixed(1);
     console.log(`\n${formatResults(results)}\n\nin all ${minutes} minutes`);
-    if (failed.length > 0) console.log(`failed: ${failed.join(', ')}`);
+    for (const report of failed) console.log(report);
     return failed.length === 0 && !interrupted ? 0 : 1;
   } finally {
     await provider.down();
@@ -123,12 +124,15 @@ async function withCluster(
   }
 }
 
-/** A failure is final, because a timeout on a cluster can mean that a rollout is stuck. */
+/**
+ * Returns the file's failures, or null if it has passed. A failure is final, because a timeout on a
+ * cluster can mean that a rollout is stuck.
+ */
 async function runFile(
   { commandPrefix: within }: Provider,
   file: string,
   results: string,
-): Promise<boolean> {
+): Promise<string | null> {
   // With `--test`, Node.js 20 cannot load a reporter that is written in TypeScript.
   const reporters =
     options.summaries === undefined
@@ -136,7 +140,7 @@ async function runFile(
       : listReporterOptions(getSummaryPath(options.summaries, file));
   const runner = [...reporters, join(SCENARIOS, file)];
   const [program = '', ...args] = [...within, process.execPath, '--import', 'tsx', ...runner];
-  if (interrupted) return false;
+  if (interrupted) return 'The run was interrupted.';
   console.log(`\n== ${file}`);
   const child = spawn(program, args, {
     stdio: ['ignore', 'pipe', 'pipe'],
@@ -149,11 +153,15 @@ async function runFile(
   });
   children.add(child);
   const prefix = file.replace('.test.ts', '');
+  const printed: string[] = [];
   for (const input of [child.stdout, child.stderr])
-    createInterface({ input }).on('line', (line) => console.log(`${prefix} | ${line}`));
+    createInterface({ input }).on('line', (line) => {
+      printed.push(line);
+      console.log(`${prefix} | ${line}`);
+    });
   const code = await waitForExit(child);
   children.delete(child);
-  return code === 0;
+  return code === 0 ? null : extractFailureReport(printed.join('\n'));
 }
 
 /** Formats the results as a Markdown table. */

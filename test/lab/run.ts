@@ -15,6 +15,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { extractFailureReport } from '../runner/failure-report.ts';
 import { runInLanes } from '../runner/lanes.ts';
 import { type FileResult, retryMissedDeadlines } from '../runner/retries.ts';
 import { getSummaryPath, listReporterOptions, readSummary } from '../runner/summary.ts';
@@ -53,16 +54,8 @@ for (const signal of ['SIGINT', 'SIGTERM'] as const) {
   });
 }
 
-/** The failures of each file's latest run. They are repeated last, because CI may keep only the end of the log. */
+/** The failures of each file's latest run. */
 const failureReports = new Map<string, string>();
-const MAX_FAILURE_REPORT_LINES = 30;
-
-function extractFailureReport(printed: string): string {
-  const lines = printed.trimEnd().split('\n');
-  const start = lines.findIndex((line) => line.includes('failing tests:'));
-  const report = start < 0 ? lines.slice(-MAX_FAILURE_REPORT_LINES) : lines.slice(start);
-  return report.slice(0, MAX_FAILURE_REPORT_LINES).join('\n');
-}
 
 async function runFile(name: string): Promise<FileResult> {
   if (interrupted) return 'failed';

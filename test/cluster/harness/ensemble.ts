@@ -38,10 +38,20 @@ export function waitForReports(
     withinMs,
     async check() {
       const reports = await Promise.all(ensemble.pods.map((pod) => fetchReport(ensemble, pod)));
-      reports.forEach(check);
+      try {
+        reports.forEach(check);
+      } catch (error) {
+        const states = reports.map((one, at) => `${ensemble.pods[at]}: ${summarizeReport(one)}`);
+        throw new Error([...states, String(error)].join('\n'), { cause: error });
+      }
       return reports;
     },
   });
+}
+
+function summarizeReport({ verdict, ready, findings }: Report): string {
+  const problems = findings.map(({ code, summary }) => `${code} (${summary})`);
+  return [verdict, ready ? 'ready' : 'not ready', ...problems].join(', ');
 }
 
 export function listFindingCodes({ findings }: Report): string[] {
