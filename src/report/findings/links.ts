@@ -40,7 +40,7 @@ import {
   type ProblemDetector,
   SILENT_PEER_REMEDY,
 } from './finding.ts';
-import { listUnresolvedMembers } from './member-names.ts';
+import { listUnresolvedMembers } from './member-dns.ts';
 import { findConfirmedMtuBlackHoleEvidence } from './network.ts';
 import { areAllPeersUnreachable, describeMissingPeers, isMeshConfigUnknown } from './peer-facts.ts';
 

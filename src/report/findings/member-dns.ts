@@ -1,0 +1,165 @@
+/** Detects member names that do not resolve. */
+
+import { formatPodFqdn } from '../../model/names.ts';
+import { getReadinessOverride } from '../../model/readiness.ts';
+import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
+import {
+  hasConditionLasted,
+  isOneShotScan,
+  type TrackedConditionKey,
+} from '../../quorum/conditions.ts';
+import type { Evaluation } from '../../quorum/evaluation.ts';
+import { isListening } from '../../quorum/local/in-quorum.ts';
+import { listRequiredPorts, type Member } from '../../quorum/members/resolve-members.ts';
+import { findLocalMemberMissingFromDns } from '../../quorum/readiness/evaluate-readiness.ts';
+import { formatNameList, truncateList } from '../../util/pure/lists.ts';
+import { formatPortNumbersForRole } from '../format.ts';
+import {
+  ABSENT_PODS_EXPLANATION,
+  describeAbsentPods,
+  listPodsAbsentFromQuorum,
+} from './absent-pods.ts';
+import { hasSymptomLasted } from './durations.ts';
+import type { FindingWithoutSeverity } from './finding.ts';
+
+/**
+ * How long a connected member's DNS name may fail to resolve before this is reported. The name of a
+ * replaced pod resolves again much sooner.
+ */
+const REMOVED_NAME_GRACE_MS = 120_000;
+
+export function listDnsSymptoms(evaluation: Evaluation): TrackedConditionKey[] {
+  const conditions: TrackedConditionKey[] = [];
+  for (const { name } of evaluation.members.filter(isUnresolved))
+    conditions.push(`finding members-unresolved ${name}`);
+  for (const { name } of evaluation.members.filter(isLookupFailing))
+    conditions.push(`finding quorum-at-risk ${name}`);
+  return conditions;
+}
+
+/** Formats each member's latest DNS result as a line of evidence. */
+export function formatDnsResults(members: readonly Member[]): string[] {
+  return truncateList(
+    members.map(({ name, addresses, answer, literal }) => {
+      if (literal) return name;
+      if (answer?.kind === 'unpublished') return `${name}: no address (ENOTFOUND)`;
+      if (answer?.kind === 'failed') return `${name}: ${answer.reason}`;
+      return `${name}: ${truncateList(addresses).join(', ') || 'no address'}`;
+    }),
+  );
+}
+
+/** Returns true if the name has been looked up but has never resolved. */
+export function isUnresolved({ literal, addresses, answer }: Member): boolean {
+  return !literal && addresses.length === 0 && answer !== null && answer.kind !== 'published';
+}
+
+/** Lists the members whose names still have not resolved after the grace period. */
+export function listUnresolvedMembers({ members, history }: Evaluation): Member[] {
+  return members.filter(
+    (member) =>
+      isUnresolved(member) && hasSymptomLasted(history, 'members-unresolved', member.name),
+  );
+}
+
+export function detectUnresolvedMembers(evaluation: Evaluation): FindingWithoutSeverity | null {
+  const absent = listPodsAbsentFromQuorum(evaluation);
+  // A name that has resolved before is spelled correctly and its pod has existed, so no grace period applies.
+  if (absent.some(({ addresses }) => addresses.length > 0))
+    return {
+      code: 'members-unresolved',
+      certainty: 'suspected',
+      summary: describeAbsentPods(absent),
+      evidence: formatDnsResults(absent),
+      ...ABSENT_PODS_EXPLANATION,
+    };
+  const unresolved = listUnresolvedMembers(evaluation);
+  if (unresolved.length === 0) return null;
+  const isDnsFailing = unresolved.every(({ answer }) => answer?.kind === 'failed');
+  const full = formatPodFqdn(evaluation.settings.identity);
+  return {
+    code: 'members-unresolved',
+    certainty: isOneShotScan(evaluation.history) || isDnsFailing ? 'suspected' : 'confirmed',
+    summary: `These member names have not resolved${isOneShotScan(evaluation.history) ? '' : ' since quorum-probe started'}: ${formatNameList(unresolved.map(({ name }) => name))}.`,
+    evidence: formatDnsResults(unresolved),
+    cause: isDnsFailing
+      ? 'DNS lookups of these names fail, so quorum-probe cannot tell whether the members exist.'
+      : '--members, --members-file, --service or --replicas is wrong, the pods were never created, or the headless service does not publish them.',
+    remedy: formatFindingRemedy('members-unresolved', {
+      NOTE: full && `this pod's own full name is ${full}`,
+    }),
+  };
+}
+
+/** Detects the deadlock in which DNS hides unready pods, but pods need DNS to become ready. */
+export function detectUnpublishedPod(evaluation: Evaluation): FindingWithoutSeverity | null {
+  const { readiness, members, quorumStatus, settings, sockets } = evaluation;
+  const bootstrap = getReadinessOverride(readiness)?.by === 'bootstrap';
+  const { identity, profile } = settings;
+  // With `--bootstrap`, the pod's name resolves only because the sidecar forces readiness. Keep
+  // reporting the problem, because the Service is still misconfigured.
+  const self = bootstrap
+    ? members.find((member) => member.self)
+    : findLocalMemberMissingFromDns(members, identity);
+  if ((!bootstrap && quorumStatus.inQuorum.kind === 'in') || self == null) return null;
+  const hidden = members.filter(({ answer }) => answer?.kind === 'unpublished');
+  const required = listRequiredPorts(profile, members);
+  const closed = required.find(({ role }) => !isListening(sockets, role));
+  // Some servers cannot bind their peer port until their own name resolves.
+  const cannotBind =
+    closed === undefined || bootstrap
+      ? ''
+      : ` Nothing listens on port ${formatPortNumbersForRole(evaluation, closed.role)}, so quorum-probe cannot break the deadlock by reporting the pod as ready (--bootstrap). A server cannot bind to its own name until that name resolves. If you cannot change the Service, use the members' full names (${formatPodFqdn(identity) ?? "see the pod's /etc/hosts"}), or set ${profile.advice.listenEverywhere}.`;
+  return {
+    code: 'bootstrap-unpublished',
+    certainty: bootstrap ? 'confirmed' : 'suspected',
+    summary: bootstrap
+      ? `quorum-probe reports this member as ready without a stable quorum (--bootstrap), because DNS did not publish its name ${self.name} and its peers could not find it otherwise.`
+      : `This pod's DNS name ${self.name} does not resolve, so its peers cannot find it while it is not ready.`,
+    evidence: formatDnsResults(hidden.length === 0 ? [self] : hidden),
+    cause: `The headless Service publishes only ready pods, but no pod can become ready before it finds the others. DNS also returns NXDOMAIN if the Service does not exist${identity.kind === 'unknown' ? '' : ` (the StatefulSet's serviceName is ${identity.service})`}.`,
+    remedy: `${formatFindingRemedy('bootstrap-unpublished')}${cannotBind}`,
+  };
+}
+
+/**
+ * The lookup fails only if the server's would too. glibc still returns the address, though late, if
+ * only the AAAA query or the queries for other search domains get no answer.
+ */
+function isLookupFailing({ answer }: Member): boolean {
+  return answer !== null && answer.kind !== 'published';
+}
+
+/** Detects connected members whose names no longer resolve, because they are missing or DNS does not answer. */
+export function detectRemovedNames({
+  members,
+  peers,
+  quorumStatus,
+  history,
+}: Evaluation): FindingWithoutSeverity | null {
+  if (isOneShotScan(history)) return null;
+  const linked = peers.flatMap(({ name, status }) => (status === 'linked' ? [name] : []));
+  const gone = members.filter(
+    (member) =>
+      isLookupFailing(member) &&
+      hasConditionLasted(history, `finding quorum-at-risk ${member.name}`, REMOVED_NAME_GRACE_MS) &&
+      linked.includes(member.name),
+  );
+  if (gone.length === 0 || quorumStatus.inQuorum.kind !== 'in') return null;
+  return {
+    code: 'quorum-at-risk',
+    certainty: 'confirmed',
+    summary: `The names of these connected members no longer resolve, so reconnecting after a restart or an election may fail: ${formatNameList(gone.map(({ name }) => name))}.`,
+    evidence: formatDnsResults(gone),
+    cause:
+      'The headless Service was deleted, its selector no longer matches these pods, or it does not publish unready pods.',
+    remedy:
+      'Compare the selector of the headless Service with the labels of the pods (kubectl get endpointslices), and set publishNotReadyAddresses: true on it.',
+    ...(gone.every(({ answer }) => answer?.kind === 'failed') && {
+      cause:
+        "This pod's DNS queries get no answer or an error. The cluster's DNS servers are down, or a network policy that isolates egress does not allow DNS.",
+      remedy:
+        "Restart no member until the names resolve. Check the cluster's DNS pods (kubectl get pod -n kube-system), and allow egress to them on port 53, for UDP and TCP, in the network policies of this pod.",
+    }),
+  };
+}
