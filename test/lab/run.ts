@@ -20,6 +20,7 @@ import { runInLanes } from '../runner/lanes.ts';
 import { type FileResult, retryMissedDeadlines } from '../runner/retries.ts';
 import { getSummaryPath, listReporterOptions, readSummary } from '../runner/summary.ts';
 import { waitForExit } from '../support/programs.ts';
+import { buildIsolationPrefix } from './harness/isolation.ts';
 import { formatOutcomes, readResults } from './harness/results.ts';
 import { SCENARIOS, selectLabFiles } from './selection.ts';
 
@@ -43,6 +44,7 @@ const LONGEST = /^(?:accuracy|alerts|bootstrap|mesh|plain|rabbitmq|rolling|varia
 /** A single file cannot interleave with another, so it prints at once, and a killed run keeps its output. */
 const isOnlyFile = files.length === 1;
 
+const isolationPrefix = buildIsolationPrefix();
 const results = mkdtempSync(join(tmpdir(), 'quorum-lab-results-'));
 const children = new Set<ChildProcess>();
 let interrupted = false;
@@ -63,8 +65,9 @@ async function runFile(name: string): Promise<FileResult> {
   const summaryPath = getSummaryPath(options.summaries ?? results, name);
   for (const file of [outcomes, summaryPath]) rmSync(file, { force: true });
   const argv = ['--import', 'tsx', ...listReporterOptions(summaryPath), join(SCENARIOS, name)];
+  const [program = '', ...args] = [...isolationPrefix, process.execPath, ...argv];
   const startedMs = performance.now();
-  const child = spawn(process.execPath, argv, {
+  const child = spawn(program, args, {
     stdio: ['inherit', 'pipe', 'pipe'],
     env: { ...process.env, ...Object.fromEntries(passedOn), QUORUM_LAB_RESULTS: outcomes },
   });

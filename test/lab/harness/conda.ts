@@ -1,6 +1,6 @@
 import { rmdir } from 'node:fs/promises';
-import { run } from '../../support/programs.ts';
 import { fetchPinnedFiles } from './downloads.ts';
+import { runDownload } from './isolation.ts';
 
 /**
  * Installs a server from conda-forge and returns the path of its program. The package's dependencies
@@ -14,7 +14,7 @@ export async function fetchCondaProgram(
   const [program = ''] = await fetchPinnedFiles(name, version, async (_, directory) => {
     // micromamba refuses to install into a directory that it has not created.
     await rmdir(directory);
-    await run('micromamba', [
+    await runDownload('micromamba', [
       'create',
       '--yes',
       '--quiet',

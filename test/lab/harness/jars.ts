@@ -1,6 +1,6 @@
 import { join } from 'node:path';
-import { run } from '../../support/programs.ts';
 import { fetchPinnedFiles } from './downloads.ts';
+import { runDownload } from './isolation.ts';
 
 /**
  * Fetches the jars in a lab folder's `pom.xml` with Maven and returns the class path. Throws if a
@@ -10,6 +10,6 @@ export function fetchPinnedJars(folder: string, version: string): Promise<readon
   return fetchPinnedFiles(folder, version, (home, directory) => {
     const copy = ['dependency:copy-dependencies', '-DincludeScope=runtime'];
     const maven = ['--quiet', '--batch-mode', '-f', join(home, 'pom.xml')];
-    return run('mvn', [...maven, ...copy, `-DoutputDirectory=${directory}`]);
+    return runDownload('mvn', [...maven, ...copy, `-DoutputDirectory=${directory}`]);
   });
 }

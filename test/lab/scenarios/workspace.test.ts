@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
+import { readFile, readlink } from 'node:fs/promises';
 import { createInterface } from 'node:readline';
 import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { run, waitForExit } from '../../support/programs.ts';
+import { runDownload } from '../harness/isolation.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
 import { getWorkspace } from '../harness/workspace.ts';
 
@@ -34,6 +35,15 @@ describe('the namespaces, processes and files of a lab run', { skip }, () => {
     getWorkspace();
     assert.deepEqual(await listLeftovers(left), []);
   });
+});
+
+it("a test file has no route out, and only its downloads use the runner's network", {
+  skip,
+}, async () => {
+  const runner = await readlink(`/proc/${process.ppid}/ns/net`);
+  assert.notEqual(await readlink('/proc/self/ns/net'), runner, 'use npm run test:lab');
+  assert.doesNotMatch(await run('ip', ['route', 'show', 'table', 'all']), /dev (?!lo )/);
+  assert.equal(await runDownload('readlink', ['/proc/self/ns/net']), `${runner}\n`);
 });
 
 /**

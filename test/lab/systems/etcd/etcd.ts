@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { run } from '../../../support/programs.ts';
 import { type Credentials, PASSWORD } from '../../harness/credentials.ts';
 import type { Pod } from '../../harness/fabric.ts';
+import { runDownload } from '../../harness/isolation.ts';
 import type { RunningProcess } from '../../harness/processes.ts';
 import { type Place, runInPod, type System, startInPod, waitUntil } from '../../harness/system.ts';
 import { getWorkspace } from '../../harness/workspace.ts';
@@ -78,7 +78,16 @@ export async function buildSecuredEtcd({ ca, cert, key }: Credentials): Promise<
 async function buildNewestProgram(): Promise<string> {
   const program = join(getWorkspace().directory, 'etcd-program');
   const sources = fileURLToPath(new URL('./', import.meta.url));
-  await run('go', ['build', '-C', sources, '-o', program, '-trimpath', '-buildvcs=false', '.']);
+  await runDownload('go', [
+    'build',
+    '-C',
+    sources,
+    '-o',
+    program,
+    '-trimpath',
+    '-buildvcs=false',
+    '.',
+  ]);
   return program;
 }
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { run } from '../../../support/programs.ts';
 import { type Credentials, PASSWORD } from '../../harness/credentials.ts';
+import { runDownload } from '../../harness/isolation.ts';
 import { start, UIDS } from '../../harness/processes.ts';
 import { type Place, runInPod, type System, waitUntil } from '../../harness/system.ts';
 import { getWorkspace } from '../../harness/workspace.ts';
@@ -32,7 +32,7 @@ export async function buildNats({
     : ['http://127.0.0.1:8222/healthz'];
   const program = join(getWorkspace().directory, 'nats-server');
   const flags = ['-o', program, '-trimpath', '-buildvcs=false'];
-  await run('go', ['build', '-C', import.meta.dirname, ...flags, MODULE]);
+  await runDownload('go', ['build', '-C', import.meta.dirname, ...flags, MODULE]);
   return {
     profile: 'nats',
     label: 'nats',

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { resolveTestPath } from '../../../runner/parts.ts';
-import { run } from '../../../support/programs.ts';
+import { runDownload } from '../../harness/isolation.ts';
 
 /** The cluster tests pin the release of Prometheus 3 in this module. */
 const MODULE_FOLDER = resolveTestPath('cluster/node/build/prometheus');
@@ -9,7 +9,7 @@ const MODULE_FOLDER = resolveTestPath('cluster/node/build/prometheus');
 export async function buildPrometheus3(folder: string): Promise<string> {
   const program = join(folder, 'prometheus');
   const flags = ['-o', program, '-trimpath', '-buildvcs=false', '-tags=remove_all_sd'];
-  await run('go', [
+  await runDownload('go', [
     'build',
     '-C',
     MODULE_FOLDER,

@@ -1,19 +1,20 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { freePort } from '../../../support/free-port.ts';
-import { run, startProgram } from '../../../support/programs.ts';
+import { startProgram } from '../../../support/programs.ts';
 import {
   type Configuration,
   createPrometheusClient,
   type Prometheus,
 } from '../../../support/prometheus.ts';
+import { runDownload } from '../../harness/isolation.ts';
 
 const READY_MS = 60_000;
 
 /** Builds VictoriaMetrics and vmalert into `folder`. `go.mod` pins their release. */
 export async function buildVictoriaMetrics(folder: string): Promise<void> {
   const flags = ['-o', `${folder}/`, '-trimpath', '-buildvcs=false'];
-  await run('go', ['build', '-C', import.meta.dirname, ...flags, 'tool']);
+  await runDownload('go', ['build', '-C', import.meta.dirname, ...flags, 'tool']);
 }
 
 /**
