@@ -20,7 +20,11 @@ const ruleSchema = z.object({
 });
 const ruleFileSchema = z.object({ groups: z.array(z.object({ rules: z.array(ruleSchema) })) });
 
-/** Returns the guide's command that destroys the quorum of the StatefulSet `zookeeper`. */
+/**
+ * Returns the guide's commands that destroy the quorum of the StatefulSet `zookeeper`. A scale-down alone is not
+ * enough. The controller of 1.34 stops waiting for `minReadySeconds` once `availableReplicas` equals `replicas`,
+ * even if only the pod that it must delete is available (kubernetes/kubernetes#135428).
+ */
 export function readGuideFault(): string {
   const fault = readCodeBlocks(GUIDE, 'Get one alert', 'sh').find((block) =>
     block.includes('--replicas=1'),

@@ -31,7 +31,7 @@ const SCALED_TO_ONE: Incident = {
   title: 'the StatefulSet is scaled to one pod',
   alert: 'QuorumLost',
   async inject({ shell }) {
-    await shell.run(readGuideFault().replace('zookeeper', NAME));
+    await shell.run(readGuideFault().replaceAll('zookeeper', NAME));
     return { firstLine: /No quorum/, cause: 'scaled-below-voters' };
   },
 };
@@ -46,7 +46,7 @@ const MISSING_COMMAND: Incident = {
       template: { spec: { containers } },
     };
     await shell.run(
-      `kubectl patch ${TARGET} -p '${JSON.stringify({ spec })}'; kubectl delete pod db-1 db-2`,
+      `kubectl patch ${TARGET} -p '${JSON.stringify({ spec })}'; kubectl delete pod db-1 db-2 --wait=false`,
     );
     return { firstLine: /No quorum.*new revision/, cause: 'container-start-failed' };
   },
