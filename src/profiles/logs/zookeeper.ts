@@ -215,7 +215,10 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
     },
     {
       code: 'own-name-unresolved',
-      pattern: /Unresolved address|UnresolvedAddressException/.source,
+      // The first alternative precedes the exception, and is the only line that shows the name.
+      pattern:
+        /Exception while listening to address [\w.-]{1,253}\/<unresolved>|Unresolved address|UnresolvedAddressException/
+          .source,
       title: "the member's own DNS name does not resolve",
       cause:
         'The server cannot listen for peers because DNS does not know the name in its server.N line.',
