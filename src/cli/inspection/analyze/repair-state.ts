@@ -120,7 +120,7 @@ export function fitRemedyToState(
   if (withoutVolume !== undefined && hasTrait(cause.code, 'starts-new-pods'))
     return { ...cause, remedy: adviseNewVolume(cause.remedy, withoutVolume.name, state) };
   return state.quorum === 'lost' && !context.hasPersistentVolumes && startsNewPods(cause, signature)
-    ? { ...cause, remedy: `${describeEphemeralData(state)} ${cause.remedy}` }
+    ? { ...cause, remedy: `${describeEphemeralData(state, cause.members)} ${cause.remedy}` }
     : cause;
 }
 
@@ -147,9 +147,12 @@ function startsNewPods({ code }: DiagnosedProblem, signature: LogSignature | und
   );
 }
 
-function describeEphemeralData(state: RepairState): string {
+function describeEphemeralData(state: RepairState, failing: readonly string[]): string {
   const risk = 'The pods have no persistent volume, so a new pod starts without data.';
-  return state.intact.length === 0
-    ? `${risk} If the ensemble has held data, copy it out of the pods before you delete one.`
-    : `${risk} ${adviseProtectingData(state)} Let one new pod at a time start and rejoin, because members without data could form a majority.`;
+  const backup = 'If the ensemble has held data, copy it out of the pods before you delete one.';
+  if (state.intact.length === 0) return `${risk} ${backup}`;
+  // The remedy restarts the failing members, so it cannot also keep them running.
+  const intact = state.intact.filter((name) => !failing.includes(name));
+  const protection = intact.length === 0 ? backup : adviseProtectingData({ ...state, intact });
+  return `${risk} ${protection} Let one new pod at a time start and rejoin, because members without data could form a majority.`;
 }

@@ -49,7 +49,11 @@ const DISCARDS_DATA =
   /\bmove (?:version-2|its data|their data|dump\.rdb|nodes\.conf|(?:all|the) append-only|this member's data|only the segment)|\.sh format/;
 
 /** Returns what `diagnose` advises for each entry of the catalogue if zk-0 and zk-1 have that problem. */
-async function walkCatalogue(t: TestContext, state: RepairState): Promise<Entry[]> {
+async function walkCatalogue(
+  t: TestContext,
+  state: RepairState,
+  hasPersistentVolumes = true,
+): Promise<Entry[]> {
   const { members, settings } = parseCollectedData(await loadSaved(t, INCIDENT), NO_OVERRIDES);
   return CATALOGUE.map((entry) => {
     const { code, remedy, signature } = entry;
@@ -59,7 +63,7 @@ async function walkCatalogue(t: TestContext, state: RepairState): Promise<Entry[
       profile: settings.profile,
       hasQuorum: state.quorum === 'present',
       isQuorumLost: state.quorum === 'lost',
-      hasPersistentVolumes: true,
+      hasPersistentVolumes,
       isParallel: true,
       voterList: null,
       paths: [],
@@ -113,6 +117,19 @@ test("without an intact member, a rebuild says so and names the system's own rec
     assert.match(remedy, /so empty none of them/, code);
     assert.ok(remedy.includes(signature.rebuild.recovery), code);
     assert.doesNotMatch(remedy, /repair only/, code);
+  }
+});
+
+test('without volumes, a remedy protects the data, and keeps no member running that it restarts', async (t) => {
+  for (const [intact, protection] of [
+    [['zk-0', 'zk-1', 'zk-2'], /back it up first, and keep zk-2 running/],
+    [['zk-0', 'zk-1'], /copy it out of the pods before you delete one/],
+  ] as const) {
+    const entries = await walkCatalogue(t, { ...LOST, intact }, false);
+    const { remedy } = entries.find(({ code }) => code === 'own-name-unresolved') ?? assert.fail();
+    assert.match(remedy, protection);
+    assert.match(remedy, /one new pod at a time/);
+    assert.doesNotMatch(remedy, /zk-[01]/);
   }
 });
 
