@@ -216,7 +216,8 @@ const POD_SCREENS = {
     cause: 'pod-not-ready',
     proof: /ruok is not executed/,
     fix: /4lw\.commands\.whitelist/,
-    commands: ROLLBACK,
+    // The unready pod still votes, so no command may delete it.
+    commands: ROLLBACK.slice(0, 1),
   },
   'storage-class-missing': {
     cause: 'storage-class-missing',
