@@ -1,12 +1,11 @@
-// The live cases of `diagnose` on an ensemble without a sidecar. Each one tests a source of evidence, runs a repair, or has no recorded folder.
+// The live cases of `diagnose` on an ensemble without a sidecar. Each one tests a source of evidence or runs a repair.
 // `npm test` checks the ranking and the remedies of the other faults, with the folders that ../faults/record.ts has saved.
 import assert from 'node:assert/strict';
 import { SYMPTOMS_HEADING } from '../../../src/problems/finding-groups.ts';
-import { isRecorded } from '../../commands/diagnose/fault-archives.ts';
 import { assertFirstScreen, FIRST_SCREENS } from '../../commands/diagnose/first-screens.ts';
 import { FAULTS } from '../faults/catalogue.ts';
 import { ALL_PODS, LAST_POD, startEnsemble } from '../faults/ensemble.ts';
-import { type Fault, saveFault, VIEWER, withFault, withNamespace } from '../faults/fault.ts';
+import { saveFault, VIEWER, withFault, withNamespace } from '../faults/fault.ts';
 import { clusterCase } from '../harness/case.ts';
 import { diagnose, HEALTHY, START_MS, waitForFirstLine } from '../harness/diagnosing.ts';
 import { runKubectl } from '../harness/kubernetes.ts';
@@ -33,15 +32,12 @@ clusterCase(
     }),
 );
 
-const liveFaults = new Set<string>();
-
 /** Stages a fault, checks its first screen as the replay does, and then runs `repair`. */
 function faultCase(
   title: string,
   name: keyof typeof FAULTS,
   repair: (namespace: string) => Promise<string> = async () => `explained ${name}`,
 ): void {
-  liveFaults.add(name);
   clusterCase('whole', title, () =>
     withFault(FAULTS[name], async (namespace) => {
       await assertFirstScreen(await saveFault(namespace, FAULTS[name]), FIRST_SCREENS[name]);
@@ -94,20 +90,3 @@ faultCase(
     return waitForFirstLine(namespace, { line: /^HEALTHY {2}4 of 4 voters in quorum/, code: 0 });
   },
 );
-
-// A fault that `npm test` cannot replay yet is checked here.
-for (const [name, fault] of Object.entries<Fault>(FAULTS)) {
-  if (isRecorded(name) || liveFaults.has(name)) continue;
-  const screens = new Map(Object.entries(FIRST_SCREENS));
-  const getScreen = (key: string) => screens.get(key) ?? assert.fail(`${key} has no expectation`);
-  clusterCase('whole', `the first screen explains the unrecorded fault ${name}`, () =>
-    withFault(fault, async (namespace) => {
-      await assertFirstScreen(await saveFault(namespace, fault), getScreen(name));
-      if (fault.hasViewerFolder) {
-        const saved = await saveFault(namespace, fault, VIEWER);
-        await assertFirstScreen(saved, getScreen(`${name}.viewer`));
-      }
-      return `explained ${name}`;
-    }),
-  );
-}

@@ -1,13 +1,8 @@
 // Locates the packed folders that test/cluster/faults/record.ts writes.
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 
 export const RECORDED_FAULTS = join(import.meta.dirname, '../../fixtures/faults');
 
 export function getArchivePath(name: string): string {
   return join(RECORDED_FAULTS, `${name}.tar.gz`);
-}
-
-export function isRecorded(name: string): boolean {
-  return existsSync(getArchivePath(name));
 }

@@ -5,7 +5,7 @@ import { readdirSync } from 'node:fs';
 import { basename } from 'node:path';
 import { test } from 'node:test';
 import { createTempFolder } from '../../cli/inspection/fake-cluster.ts';
-import { getArchivePath, isRecorded, RECORDED_FAULTS } from './fault-archives.ts';
+import { getArchivePath, RECORDED_FAULTS } from './fault-archives.ts';
 import { assertFirstScreen, FIRST_SCREENS } from './first-screens.ts';
 
 test('every recorded fault has an expectation', () => {
@@ -16,9 +16,7 @@ test('every recorded fault has an expectation', () => {
 });
 
 for (const [name, expected] of Object.entries(FIRST_SCREENS)) {
-  const skip =
-    !isRecorded(name) && 'it has no folder yet, so diagnose-faults.test.ts stages it live';
-  test(`the first screen explains the recorded fault ${name}`, { skip }, (t) => {
+  test(`the first screen explains the recorded fault ${name}`, (t) => {
     const folder = createTempFolder(t);
     execFileSync('tar', ['-xzf', getArchivePath(name), '-C', folder]);
     return assertFirstScreen(folder, expected);
