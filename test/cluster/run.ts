@@ -30,8 +30,11 @@ import {
 } from './selection.ts';
 
 const { options, wanted, files: selected } = selectClusterFiles(process.argv.slice(2));
-/** A full run produces the published write gaps, which other tests on the node would lengthen. */
-const atOnce = Number(options['at-once'] ?? (options.quick ? 3 : 1));
+/**
+ * A full run produces the published write gaps, which other tests on the node would lengthen. Three quick files
+ * saturate two slow cores, so that the CLI's requests come close to their timeouts.
+ */
+const atOnce = Number(options['at-once'] ?? (options.quick ? 2 : 1));
 
 const NO_ISTIO = "Istio's Go module is unavailable";
 

@@ -9,13 +9,13 @@ export const SCENARIOS = join(import.meta.dirname, 'scenarios');
 
 /**
  * These files can share a cluster, because their faults, policies and mesh settings affect only their own
- * namespaces. The longest come first. `gate` and `recipes` mostly wait, so they take turns beside two busy files.
+ * namespaces. `gate` and `recipes` mostly wait, so they run beside the story, which needs the most CPU time.
  */
 export const SIDE_BY_SIDE: readonly string[] = [
   'story.test.ts',
-  'guide.test.ts',
   'gate.test.ts',
   'recipes.test.ts',
+  'guide.test.ts',
   'rollout-job.test.ts',
 ];
 
