@@ -64,12 +64,18 @@ export function addChanges(
       cause.severity === 'critical' &&
       (hasRole(cause.code, 'cause') || cause.certainty === 'confirmed'),
   );
+  // A fault that also affects a server which has worked since its start did not arrive with a failed start.
+  const affectsProvenServer = members.some(
+    ({ name, hasServerWorked, hasOwnFault }) =>
+      hasServerWorked && !hasOwnFault && fault?.members.includes(name),
+  );
   // If no pod with the change can start, the change is the only lead to the origin of that fault.
+  const isOnlyLead = (change: DiagnosedProblem): boolean =>
+    !affectsProvenServer &&
+    members.every(({ name, cannotStart }) => cannotStart || !change.members.includes(name));
   const isStrong = ({ problem, timing }: Change): boolean =>
     timing === 'separates' ||
-    (timing === 'coincides' &&
-      (fault === undefined ||
-        members.every(({ name, cannotStart }) => cannotStart || !problem.members.includes(name))));
+    (timing === 'coincides' && (fault === undefined || isOnlyLead(problem)));
   const likely = changes.filter(
     (change) => isStrong(change) && !isUnrelated(change.problem, ranked),
   );
