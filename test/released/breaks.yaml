@@ -717,6 +717,12 @@
   do: Run `diagnose` again after each step.
   gone: []
   after: 0.8.0
+- what: "`diagnose` prints no rollback for a stuck resize, or for a fault that also affects servers which have worked with the new revision. In the second case, `revision-changed` is no longer critical."
+  wasWrong: The rollback did not end those faults, and its deletions could stop members that had rejoined.
+  why: One restarted server was enough to blame a recent revision.
+  do: Follow the remedy of the first cause.
+  gone: []
+  after: 0.8.0
 - what: "`diagnose` reports `scaled-beyond-voters` only if a configured member list lacks the pod."
   wasWrong: It advised scaling away a crashed member that the other servers had dropped from their list.
   why: A list that the servers maintain does not show that the StatefulSet has grown.

@@ -146,3 +146,33 @@ test("a cause that risks data does not get a rollback's commands", async (t) => 
   assert.deepEqual(selectPlan([first, change])?.commands, change.commands);
   assert.equal(selectPlan([{ ...first, code: 'data-diverged' }, change])?.commands, undefined);
 });
+
+test("one killed server does not make a recent revision the origin of every member's fault", async (t) => {
+  const listCommandsAfterKilling = async (...killed: string[]) => {
+    const diagnosis = await diagnoseSaved(
+      t,
+      'revision-after-outage',
+      (pod) => {
+        const details = pod.details ?? assert.fail();
+        if (!killed.includes(pod.facts.name))
+          return { ...pod, sidecarState: { lastHealthyFrom: '2026-12-29T04:30:00.000Z' } };
+        const lastExit = { reason: 'Error', code: 137 };
+        const containers = details.containers.map((one) => ({ ...one, lastExit }));
+        return { ...pod, details: { ...details, containers } };
+      },
+      (history) => ({
+        ...history,
+        pods: history.pods.map((pod) => ({
+          ...pod,
+          revision: history.set?.updateRevision ?? null,
+          uniqueFields: [],
+        })),
+      }),
+    );
+    assert.equal(diagnosis.causes[0]?.code, 'listener-address-mismatch');
+    return listCommands(diagnosis);
+  };
+  assert.deepEqual(await listCommandsAfterKilling('zk-0'), []);
+  // If no server is known to have worked with the revision, it remains the only lead.
+  assert.match((await listCommandsAfterKilling('zk-0', 'zk-1', 'zk-2')).join(), /rollout undo/);
+});
