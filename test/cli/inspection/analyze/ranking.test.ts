@@ -87,8 +87,16 @@ function hideCause(lastHealthyFrom: string | null) {
   });
 }
 
+/** A ready pod would only be waiting for the two that are missing. */
+function failWithoutCause(lastHealthyFrom: string | null) {
+  return (pod: CollectedPod): CollectedPod => ({
+    ...hideCause(lastHealthyFrom)(pod),
+    facts: { ...pod.facts, ready: pod.facts.phase === 'Absent' ? null : false },
+  });
+}
+
 test('a guess from timing alone neither deletes a pod nor starts a rolling update', async (t) => {
-  const [first] = (await diagnoseSaved(t, 'quota-after-upgrade', hideCause(null))).causes;
+  const [first] = (await diagnoseSaved(t, 'quota-after-upgrade', failWithoutCause(null))).causes;
   assert.equal(first?.code, 'revision-changed');
   assert.deepEqual(
     first.commands?.map((command) => command.split(' ')[1]),
@@ -100,7 +108,7 @@ test('a change with which the members have worked is no cause', async (t) => {
   const { causes } = await diagnoseSaved(
     t,
     'quota-after-upgrade',
-    hideCause('2026-12-31T10:09:30Z'),
+    failWithoutCause('2026-12-31T10:09:30Z'),
   );
   assert.deepEqual(causes.filter(isChange), []);
 });
