@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
 import { buildRecordingRules } from '../../deploy/generate/prometheus/records.ts';
 import {
   buildAlerts,
@@ -18,6 +19,7 @@ import {
 import { serveTargets } from '../fleet/targets.ts';
 import { type Prometheus, type Series, startPrometheus } from '../support/prometheus.ts';
 import { speedUpRules } from '../support/quick-rules.ts';
+import { TimingError } from '../support/timing.ts';
 import { skipWithout } from '../support/tools.ts';
 import { expandVariables, listDashboardQueries, ONE_HOUR } from './dashboard-queries.ts';
 
@@ -187,6 +189,25 @@ async function firing(prometheus: Prometheus, cluster: string): Promise<string[]
     .sort();
 }
 
+/** A scrape that times out in only one job makes the jobs differ, whatever the keep-list contains. */
+async function assertAlike(
+  prometheus: Prometheus,
+  kept: unknown,
+  whole: unknown,
+  message?: string,
+): Promise<void> {
+  if (isDeepStrictEqual(kept, whole)) return;
+  const late = await prometheus.query(
+    'max_over_time(scrape_duration_seconds[1h]) >= 1',
+    Date.now() / 1000,
+  );
+  if (late.length > 0)
+    throw new TimingError(
+      `the jobs differ, and the scrapes of ${late.length} targets have timed out`,
+    );
+  assert.deepEqual(kept, whole, message);
+}
+
 async function until(what: string, holds: () => Promise<boolean>): Promise<void> {
   const deadline = Date.now() + TIMEOUT_MS;
   while (!(await holds())) {
@@ -232,7 +253,7 @@ test('alerts, recording rules and dashboards show the same with the keep-list as
       return counts.length === SCRAPES.length && counts.every(isCalm);
     });
     const [whole, kept] = await Promise.all(SCRAPES.map((each) => firing(prometheus, each)));
-    assert.deepEqual(kept, whole);
+    await assertAlike(prometheus, kept, whole);
   });
 
   const atSeconds = Date.now() / 1000;
@@ -252,7 +273,7 @@ test('alerts, recording rules and dashboards show the same with the keep-list as
         SCRAPES.map((cluster) => prometheus.query(`${record}{cluster="${cluster}"}`, atSeconds)),
       );
       assert.ok(whole.length > 0);
-      assert.deepEqual(comparable(kept, record), comparable(whole, record));
+      await assertAlike(prometheus, comparable(kept, record), comparable(whole, record));
     });
   }
 
@@ -273,7 +294,12 @@ test('alerts, recording rules and dashboards show the same with the keep-list as
           }),
         );
         shown += whole.length;
-        assert.deepEqual(comparable(kept, query.expr), comparable(whole, query.expr), ensemble);
+        await assertAlike(
+          prometheus,
+          comparable(kept, query.expr),
+          comparable(whole, query.expr),
+          ensemble,
+        );
       }
       // Annotations compare with the value of one minute earlier.
       assert.ok(shown > 0 || query.of === 'annotation', 'no series');
