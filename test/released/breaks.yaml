@@ -717,9 +717,9 @@
   do: Run `diagnose` again after each step.
   gone: []
   after: 0.8.0
-- what: "`diagnose` prints no rollback for a stuck resize, or for a fault that also affects servers which have worked with the new revision. In the second case, `revision-changed` is no longer critical."
+- what: "`diagnose` prints no rollback for a stuck resize, for a fault that also affects servers which have worked with the new revision, or for a server that only waits for stopped peers. In the last two cases, `revision-changed` is no longer critical."
   wasWrong: The rollback did not end those faults, and its deletions could stop members that had rejoined.
-  why: One restarted server was enough to blame a recent revision.
+  why: One restarted or waiting server was enough to blame a recent revision.
   do: Follow the remedy of the first cause.
   gone: []
   after: 0.8.0

@@ -91,6 +91,8 @@ async function followUntilHealthy(
   for (;;) {
     const screen = await readScreen(shell, command);
     if (screen.code === 0) return;
+    // The latest change to the template is now the responder's own repair.
+    assert.doesNotMatch(screen.commands.join('\n'), /rollout undo/, 'the advice undoes the repair');
     assert.ok(
       performance.now() < deadlineMs,
       `the advice has not ended the outage: ${screen.summary}`,

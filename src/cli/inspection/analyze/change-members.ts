@@ -191,11 +191,20 @@ function determineState(
   if (inQuorum && !isMissedByLeader(member, members)) return 'working';
   if (hasCrashed(member) || (isMemberDown(member) && causes.some(isConfirmedCause)))
     return 'failing';
+  if (!isBlamed && !hasCause('hung') && isWaitingForPeers(member, members)) return 'undecided';
   const hasContact = hasCause('member-syncing') || member.server?.state === 'serving';
   if (!hasContact && serverAgeMs > chooseStartGraceMs(member)) return 'failing';
   // A pod that is old enough to be blamed for a fault is old enough to be compared.
   if (isBlamed) return 'blamed';
   return causes.some(isWarningOrCritical) ? 'joining' : 'undecided';
+}
+
+/** A running server cannot join while most others are down, whatever its revision is. */
+function isWaitingForPeers(member: EvaluatedMember, members: readonly EvaluatedMember[]): boolean {
+  const down = members.filter(isMemberDown);
+  // With OrderedReady, an unready pod can itself be the reason that the others do not exist.
+  const mayBlockPeers = member.ready === false && down.some(({ phase }) => phase === 'Absent');
+  return !isMemberDown(member) && !mayBlockPeers && down.length * 2 >= members.length;
 }
 
 /** Returns true if the problem is reported as a cause, and says more than that a member is out. */

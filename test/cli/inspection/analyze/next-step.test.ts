@@ -176,3 +176,17 @@ test("one killed server does not make a recent revision the origin of every memb
   // If no server is known to have worked with the revision, it remains the only lead.
   assert.match((await listCommandsAfterKilling('zk-0', 'zk-1', 'zk-2')).join(), /rollout undo/);
 });
+
+test('a repaired template is not rolled back while its first pod only waits for the others', async (t) => {
+  const listCommandsIfReady = async (ready: boolean) =>
+    listCommands(
+      await diagnoseSaved(t, 'quota-after-upgrade', (pod) => ({
+        ...pod,
+        facts: pod.facts.name === 'zk-0' ? { ...pod.facts, ready } : pod.facts,
+        details: pod.details && { ...pod.details, events: [], unreadyMs: 119_000 },
+      })),
+    );
+  assert.deepEqual(await listCommandsIfReady(true), []);
+  // An unready pod can keep the controller from creating the others.
+  assert.match((await listCommandsIfReady(false)).join(), /rollout undo/);
+});
