@@ -18,6 +18,7 @@ import { openSession } from '../../lab/systems/zookeeper/zookeeper-client.ts';
 import { eventually } from '../../support/eventually.ts';
 import { type Deployment, TARGET } from '../acceptance/deployment.ts';
 import { PASSWORD } from '../acceptance/servers.ts';
+import { formatSeconds } from '../harness/case.ts';
 import { type Drill, findVolumeFolder, type Incident, runRedisCli } from './incidents.ts';
 import type { ProseStep } from './responder.ts';
 
@@ -139,13 +140,39 @@ async function fillHeap({ servers }: Deployment, isOver: () => boolean): Promise
   }
 }
 
+const HEAP_GROWTH_MS = 300_000;
+
+/** The growth takes longer on a slow machine, so it must not count toward the deadline of the page. */
+async function waitForFullHeaps({ shell, pods }: Deployment): Promise<void> {
+  const startMs = performance.now();
+  const exhausted = new Set<string>();
+  await eventually({
+    what: 'most servers have run out of memory',
+    withinMs: HEAP_GROWTH_MS,
+    pollMs: 5_000,
+    async check() {
+      for (const pod of pods.filter((one) => !exhausted.has(one))) {
+        const logs = `kubectl logs ${pod} -c zookeeper`;
+        const { output } = await shell.attempt(`${logs} --previous || true; ${logs}`);
+        if (!output.includes('java.lang.OutOfMemoryError')) continue;
+        exhausted.add(pod);
+        console.log(
+          `${formatSeconds((performance.now() - startMs) / 1000)}: ${pod} has run out of memory`,
+        );
+      }
+      return exhausted.size > pods.length / 2 ? true : null;
+    },
+  });
+}
+
 const HEAP_TOO_SMALL: Incident = {
   title: 'the data outgrows the heap',
   alert: 'QuorumLost',
   async inject(deployment) {
     let isRaised = false;
-    const endMs = performance.now() + 300_000;
+    const endMs = performance.now() + 2 * HEAP_GROWTH_MS;
     const filling = fillHeap(deployment, () => isRaised || performance.now() > endMs);
+    await waitForFullHeaps(deployment);
     const raiseHeap: ProseStep = {
       says: /raise the heap size \(-Xmx\)/,
       async act() {
