@@ -170,6 +170,23 @@ test('a missing status excuses a dead node of another rack only if the stop is n
   assert.deepEqual(approve(world, member, { ...blind, isCalledSafe: true }), violation);
 });
 
+test("the end of a node's partition excuses only its own stop, and only for 3 s", () => {
+  const { world, member, second, third } = createEnsemble(/^cassandra with 3 voters, Parallel/);
+  injectFault(world, 'crash', second, 20);
+  applyFault(world, {
+    kind: 'partition',
+    member,
+    peer: null,
+    atMs: world.nowMs,
+    durationMs: 30_000,
+  });
+  passSeconds(world, 30);
+  const violation = rejectAs('another-member-is-out');
+  assert.deepEqual([approve(world, member), approve(world, third)], [RECENT_FAULT, violation]);
+  passSeconds(world, 3);
+  assert.deepEqual(approve(world, member), violation);
+});
+
 test('diverged data that nobody can compare excuses a safe answer only if the servers were asked', () => {
   const { world, member, second } = createEnsemble(/^zookeeper with 3 voters, Parallel.*writes$/);
   injectFault(world, 'diverged', second, 20);

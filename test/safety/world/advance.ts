@@ -71,9 +71,10 @@ function endFault(world: World, { kind, member }: Fault): void {
   // nor the recovery of a voter outside the set.
   if (kind !== 'partition' && kind !== 'hang' && !member.isExternal) return;
   // The peers can observe a hang only after the partition. Without a quorum, the member's return
-  // can also make its stop harmful.
+  // can also make its stop harmful, and so it can in a system that tolerates only one missing member.
   const isHung = kind !== 'hang' && hasFault(world, 'hang', member);
-  if (!isHung && listWorking(world).length > 0) return;
+  const canReturnHarm = world.system.agreement === 'everyone' || listWorking(world).length === 0;
+  if (!isHung && !canReturnHarm) return;
   const untilMs = world.nowMs + (isHung ? HANG_HIDDEN_MS : 0);
   world.faultHiddenUntilMs = Math.max(world.faultHiddenUntilMs, untilMs);
 }
