@@ -102,7 +102,8 @@ export function classifyMembers(
       isDown: isMemberDown(member),
       mayVote:
         (isInQuorum(member) !== false && !isCrashLooping(member)) ||
-        member.server?.state === 'serving',
+        member.server?.state === 'serving' ||
+        hasJustRejoined(member),
       unreadyMs,
       hasCrashed: hasCrashed(member),
       cannotStart: hasCrashed(member) || isStoppedByFault(member, own),
@@ -117,6 +118,13 @@ export function classifyMembers(
           (ageMs ?? 0) - unreadyMs > RELATED_WITHIN_MS),
     };
   });
+}
+
+/** The log is read after the pod's status and the sockets, so only it shows a server that has rejoined in the meantime. */
+function hasJustRejoined(member: EvaluatedMember): boolean {
+  const hasRestarted =
+    findServerContainerState(member)?.isRunning === false && !isMemberDown(member);
+  return hasRestarted && member.log?.state === 'joined' && member.log.match === null;
 }
 
 /** A server whose container runs may only be slow to open its ports. */

@@ -20,7 +20,8 @@ for (const [name, code, proof, commands] of [
     'heap-exit-code-zero',
     'heap-exhausted',
     'OutOfMemoryError',
-    ['delete pod zk-0', 'delete pod zk-2'],
+    // The log of zk-0 shows that it follows zk-1 again.
+    ['delete pod zk-2'],
   ],
   ['heap-template-restored', 'heap-exhausted', 'OutOfMemoryError', ['delete pod zk-1']],
   [
@@ -189,4 +190,24 @@ test('a repaired template is not rolled back while its first pod only waits for 
   assert.deepEqual(await listCommandsIfReady(true), []);
   // An unready pod can keep the controller from creating the others.
   assert.match((await listCommandsIfReady(false)).join(), /rollout undo/);
+});
+
+test('a server that has restarted and rejoined during the diagnosis is not deleted', async (t) => {
+  const listCommandsIfLogSays = async (state: 'joined' | 'out') =>
+    listCommands(
+      await diagnoseSaved(t, 'heap-template-restored', (pod) => {
+        if (pod.facts.name !== 'zk-1' || !pod.details) return pod;
+        const crash = {
+          isRunning: false,
+          reason: 'CrashLoopBackOff',
+          lastExit: { reason: 'Completed', code: 0 },
+        };
+        const containers = pod.details.containers.map((one) =>
+          one.role === 'server' ? { ...one, ...crash } : one,
+        );
+        return { ...pod, details: { ...pod.details, containers }, log: { state, match: null } };
+      }),
+    );
+  assert.deepEqual(await listCommandsIfLogSays('out'), ['delete pod zk-1']);
+  assert.deepEqual(await listCommandsIfLogSays('joined'), []);
 });
