@@ -58,7 +58,9 @@ interface Screen {
 async function readScreen(shell: Shell, command: string): Promise<Screen> {
   const { code, output } = await shell.attempt(command);
   console.log(`$ ${command}\n${output}`);
-  const [summary = '', first = '', ...rest] = output.split('\n\n');
+  // Observations can precede the first cause.
+  const blocks = output.split('\n\n').filter((block) => !block.startsWith('Cause unknown.'));
+  const [summary = '', first = '', ...rest] = blocks;
   assert.deepEqual(rest.flatMap(listPrintedCommands), [], 'only the first cause has commands');
   return {
     code,
