@@ -85,7 +85,10 @@ async function waitForHealth(deployment: Deployment): Promise<void> {
   await completeStep(deployment, 'assertSynced');
 }
 
-async function runIncident(deployment: Deployment, { alert, inject }: Incident): Promise<string> {
+async function runIncident(
+  deployment: Deployment,
+  { alert, pageWithinMs, inject }: Incident,
+): Promise<string> {
   const { setup, servers, shell } = deployment;
   const pager = await startPager(deployment);
   const { outcome, writes } = await runUnderWrites(
@@ -94,7 +97,7 @@ async function runIncident(deployment: Deployment, { alert, inject }: Incident):
     async () => {
       const brokenMs = performance.now();
       const expected = await inject(deployment);
-      const description = await pager.waitForPage(alert);
+      const description = await pager.waitForPage(alert, pageWithinMs);
       const pagedMs = performance.now();
       await respondToPage(shell, description, expected);
       await pager.waitUntilResolved();

@@ -8,6 +8,7 @@ import type { ExpectedResponse } from './responder.ts';
 
 export interface Incident {
   readonly title: string;
+  readonly pageWithinMs?: number;
   readonly alert: 'QuorumLost' | 'QuorumWritesFailing';
   readonly inject: (deployment: Deployment) => Promise<ExpectedResponse>;
 }

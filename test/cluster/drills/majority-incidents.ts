@@ -18,7 +18,6 @@ import { openSession } from '../../lab/systems/zookeeper/zookeeper-client.ts';
 import { eventually } from '../../support/eventually.ts';
 import { type Deployment, TARGET } from '../acceptance/deployment.ts';
 import { PASSWORD } from '../acceptance/servers.ts';
-import { formatSeconds } from '../harness/case.ts';
 import { type Drill, findVolumeFolder, type Incident, runRedisCli } from './incidents.ts';
 import type { ProseStep } from './responder.ts';
 
@@ -140,39 +139,20 @@ async function fillHeap({ servers }: Deployment, isOver: () => boolean): Promise
   }
 }
 
-const HEAP_GROWTH_MS = 300_000;
-
-/** The growth takes longer on a slow machine, so it must not count toward the deadline of the page. */
-async function waitForFullHeaps({ shell, pods }: Deployment): Promise<void> {
-  const startMs = performance.now();
-  const exhausted = new Set<string>();
-  await eventually({
-    what: 'most servers have run out of memory',
-    withinMs: HEAP_GROWTH_MS,
-    pollMs: 5_000,
-    async check() {
-      for (const pod of pods.filter((one) => !exhausted.has(one))) {
-        const logs = `kubectl logs ${pod} -c zookeeper`;
-        const { output } = await shell.attempt(`${logs} --previous || true; ${logs}`);
-        if (!output.includes('java.lang.OutOfMemoryError')) continue;
-        exhausted.add(pod);
-        console.log(
-          `${formatSeconds((performance.now() - startMs) / 1000)}: ${pod} has run out of memory`,
-        );
-      }
-      return exhausted.size > pods.length / 2 ? true : null;
-    },
-  });
-}
+/**
+ * The heaps are full within seconds, but the restarted servers keep regaining their quorum. The sidecars page once
+ * the kubelet's back-off has made these failures add up to 100 s within five minutes.
+ */
+const CRASH_LOOP_PAGE_MS = 420_000;
 
 const HEAP_TOO_SMALL: Incident = {
   title: 'the data outgrows the heap',
+  pageWithinMs: CRASH_LOOP_PAGE_MS,
   alert: 'QuorumLost',
   async inject(deployment) {
     let isRaised = false;
-    const endMs = performance.now() + 2 * HEAP_GROWTH_MS;
+    const endMs = performance.now() + CRASH_LOOP_PAGE_MS + 60_000;
     const filling = fillHeap(deployment, () => isRaised || performance.now() > endMs);
-    await waitForFullHeaps(deployment);
     const raiseHeap: ProseStep = {
       says: /raise the heap size \(-Xmx\)/,
       async act() {

@@ -17,7 +17,7 @@ const ROUTE_SPEED = 6;
 
 export interface Pager {
   /** Waits until the pager receives this alert, and returns its description. */
-  waitForPage(alert: string): Promise<string>;
+  waitForPage(alert: string, withinMs?: number): Promise<string>;
   /** Waits until the pager has received the end of every page. */
   waitUntilResolved(): Promise<unknown>;
   stop(): Promise<void>;
@@ -53,10 +53,10 @@ export async function startPager({ namespace, servers, shell, pods }: Deployment
     ({ length }) => length === pods.length,
   );
   return {
-    waitForPage: (alert) =>
+    waitForPage: (alert, withinMs = TIMEOUT_MS) =>
       eventually({
         what: `the pager receives ${alert}`,
-        withinMs: TIMEOUT_MS,
+        withinMs,
         check: () =>
           alertmanager.notifications
             .flatMap(({ receiver, alerts }) => (receiver === 'pages' ? alerts : []))
