@@ -64,7 +64,7 @@ export function addChanges(
       cause.severity === 'critical' &&
       (hasRole(cause.code, 'cause') || cause.certainty === 'confirmed'),
   );
-  // A fault that also affects a server which has worked since its start did not arrive with a failed start.
+  // If a server worked at first and now has the fault too, the fault began after that server had started.
   const affectsProvenServer = members.some(
     ({ name, hasServerWorked, hasOwnFault }) =>
       hasServerWorked && !hasOwnFault && fault?.members.includes(name),
