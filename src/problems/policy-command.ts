@@ -1,4 +1,4 @@
-import { quoteShellArgument } from '../util/pure/shell.ts';
+import { formatNamespaceFlag, quoteShellArgument } from '../util/pure/shell.ts';
 
 /** Formats the command that creates or updates the admission policy of a running StatefulSet. */
 export function formatPolicyCommand(
@@ -6,7 +6,7 @@ export function formatPolicyCommand(
   namespace: string | null = null,
   statefulSet = 'NAME',
 ): string {
-  const namespaceFlag = namespace ? ` -n ${quoteShellArgument(namespace)}` : '';
+  const namespaceFlag = formatNamespaceFlag(namespace);
   return `kubectl get statefulsets,services,configmaps,networkpolicies,poddisruptionbudgets${namespaceFlag} -o yaml | quorum-probe inject --policy --statefulset ${quoteShellArgument(statefulSet)} ${options} | kubectl apply -f -`;
 }
 

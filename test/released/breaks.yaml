@@ -723,6 +723,12 @@
   do: Follow the remedy of the first cause.
   gone: []
   after: 0.8.0
+- what: "Each command of `diagnose` that changes an object names its namespace. The deletion that ends a stuck resize is in `commands`."
+  wasWrong: A pasted command could act on an ensemble of the same name in the current namespace.
+  why: The commands inside a remedy's text had no namespace.
+  do: If a script takes that deletion from `remedy`, read `commands`.
+  gone: []
+  after: 0.8.0
 - what: "`diagnose` reports `scaled-beyond-voters` only if a configured member list lacks the pod."
   wasWrong: It advised scaling away a crashed member that the other servers had dropped from their list.
   why: A list that the servers maintain does not show that the StatefulSet has grown.

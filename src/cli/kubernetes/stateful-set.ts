@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { quoteShellArgument } from '../../util/pure/shell.ts';
+import { formatNamespaceFlag, quoteShellArgument } from '../../util/pure/shell.ts';
 import { sanitizeLine } from '../../util/terminal.ts';
 import { formatFieldManagerFlag } from './field-manager.ts';
 import type { PodObject, StatefulSetObject } from './objects.ts';
@@ -45,10 +45,8 @@ export function mayRecreatePodsFromOldTemplate({ spec }: StatefulSetObject): boo
 }
 
 export function formatStrategyPatchCommand(set: StatefulSetObject, updateStrategy: object): string {
-  const { name, namespace } = set.metadata;
-  const namespaceFlag = namespace ? ` -n ${quoteShellArgument(namespace)}` : '';
   const patch = JSON.stringify({ spec: { updateStrategy } });
-  return `kubectl patch ${quoteShellArgument(`statefulset/${name}`)}${namespaceFlag}${formatFieldManagerFlag(set)} --type=merge -p ${quoteShellArgument(patch)}`;
+  return `kubectl patch ${formatStatefulSetTarget(set)}${formatFieldManagerFlag(set)} --type=merge -p ${quoteShellArgument(patch)}`;
 }
 
 /** The label in which the StatefulSet controller stores a pod's name. */
@@ -100,4 +98,11 @@ export interface EnsemblePods {
 
 export function listMembersWithoutPod({ pods, names }: EnsemblePods): string[] {
   return names.filter((name) => !pods.some(({ metadata }) => metadata.name === name));
+}
+
+/** Names a StatefulSet and its namespace in a printed command. */
+export function formatStatefulSetTarget({
+  metadata: { name, namespace },
+}: StatefulSetObject): string {
+  return quoteShellArgument(`statefulset/${name}`) + formatNamespaceFlag(namespace);
 }

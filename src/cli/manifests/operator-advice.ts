@@ -1,7 +1,7 @@
 /** The messages that accompany the admission policy for an operator's resource. */
 
 import type { CustomResource, OperatorKind } from '../../profiles/operators.ts';
-import { quoteShellArgument } from '../../util/pure/shell.ts';
+import { formatNamespaceFlag, quoteShellArgument } from '../../util/pure/shell.ts';
 import { CONTAINER_NAME } from '../kubernetes/pods.ts';
 import { listSidecarPrerequisiteWarnings } from './advice.ts';
 import { type Advice, createNote } from './messages.ts';
@@ -63,7 +63,7 @@ function adviseOnRestart(
   operator: OperatorKind,
 ): Advice {
   const reason = 'running pods do not change when you apply or delete the policy';
-  const namespaceFlag = namespace ? ` -n ${quoteShellArgument(namespace)}` : '';
+  const namespaceFlag = formatNamespaceFlag(namespace);
   const step = { level: 'note', isNextStep: true } as const;
   if (operator.statefulSet !== undefined) {
     const target = quoteShellArgument(`statefulset/${operator.statefulSet(name)}`);

@@ -1,6 +1,6 @@
 /** Opens the sidecar's port with a separate NetworkPolicy, which leaves the user's objects unchanged. */
 
-import { quoteShellArgument } from '../../util/pure/shell.ts';
+import { formatNamespaceFlag, quoteShellArgument } from '../../util/pure/shell.ts';
 import { parseNetworkPolicies } from '../kubernetes/network-policies.ts';
 import { CONTAINER_NAME } from '../kubernetes/pods.ts';
 import { formatDocument } from './admission-policy.ts';
@@ -27,7 +27,6 @@ import {
   type RuleGroup,
   selectIsolatedPods,
 } from './separate-policy.ts';
-import { formatNamespaceFlag } from './update-strategy.ts';
 
 const NAME_SUFFIX = `-${CONTAINER_NAME}-peers`;
 
@@ -61,7 +60,7 @@ export function generatePeerNetworkPolicy(
       ({ metadata }): Message => ({
         level: 'warning',
         text: `the output no longer contains NetworkPolicy ${metadata.name}, which blocks the servers' traffic unless another NetworkPolicy allows it. To delete it, run`,
-        command: `kubectl delete networkpolicy ${quoteShellArgument(metadata.name)}${formatNamespaceFlag(set)}`,
+        command: `kubectl delete networkpolicy ${quoteShellArgument(metadata.name)}${formatNamespaceFlag(set.metadata.namespace)}`,
       }),
     );
   return {

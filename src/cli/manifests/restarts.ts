@@ -3,7 +3,7 @@
 import { stripDomain } from '../../model/member-names.ts';
 import { readDeclaredVoters } from '../../profiles/from-settings.ts';
 import { formatNameList } from '../../util/pure/lists.ts';
-import { quoteShellArgument } from '../../util/pure/shell.ts';
+import { formatNamespaceFlag, quoteShellArgument } from '../../util/pure/shell.ts';
 import { formatFailoverFlag } from '../kubernetes/failover-flag.ts';
 import { requiresManualPodReplacement, usesOnDeleteStrategy } from '../kubernetes/stateful-set.ts';
 import type { Ensemble } from './availability.ts';
@@ -15,7 +15,6 @@ import { type Advice, type InjectResult, listMessagesAbout, type Message } from 
 import { listPods, resolvePods } from './resolve-pods.ts';
 import {
   formatLoginFlag,
-  formatNamespaceFlag,
   formatRolloutCommand,
   formatRolloutStatusCommand,
 } from './update-strategy.ts';
@@ -235,7 +234,7 @@ function describeStep(
       : []),
   ].join(' ');
   const rollout = `${rolloutCommand} ${flags} --accept-risk unseen-voters`;
-  const diagnose = `quorum-probe diagnose ${pods.map(quoteShellArgument).join(' ')}${formatNamespaceFlag(set)}${formatLoginFlag(login)} ${flags}`;
+  const diagnose = `quorum-probe diagnose ${pods.map(quoteShellArgument).join(' ')}${formatNamespaceFlag(set.metadata.namespace)}${formatLoginFlag(login)} ${flags}`;
   const reason = `${step}. rollout cannot check the voters outside this StatefulSet`;
   return {
     level: 'note',

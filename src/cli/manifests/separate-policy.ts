@@ -3,7 +3,7 @@
  * isolates the pods that it selects, so one of ours would block the servers' ports if it remained alone.
  * It therefore names the policies that it supplements as its owners, and Kubernetes deletes it with the last of them.
  */
-import { quoteShellArgument } from '../../util/pure/shell.ts';
+import { formatNamespaceFlag, quoteShellArgument } from '../../util/pure/shell.ts';
 import { labelSelectorSchema } from '../kubernetes/label-selector.ts';
 import {
   type Direction,
@@ -129,6 +129,6 @@ export function formatCreationCommand(policy: SeparatePolicy, owner: string): st
   const template = JSON.stringify(
     buildSeparatePolicy(policy, [{ name: owner, uid: '{{.metadata.uid}}' }]),
   );
-  const namespaceFlag = policy.namespace ? ` -n ${quoteShellArgument(policy.namespace)}` : '';
+  const namespaceFlag = formatNamespaceFlag(policy.namespace);
   return `kubectl get ${NETWORK_POLICY_RESOURCE} ${quoteShellArgument(owner)}${namespaceFlag} -o go-template=${quoteShellArgument(template)} | kubectl apply -f -`;
 }

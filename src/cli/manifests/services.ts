@@ -8,7 +8,7 @@ import { UsageError } from '../../config/usage-error.ts';
 import { readDeclaredPorts, readDeclaredVoters } from '../../profiles/from-settings.ts';
 import { PROFILES } from '../../profiles/index.ts';
 import { formatNameList } from '../../util/pure/lists.ts';
-import { quoteShellArgument } from '../../util/pure/shell.ts';
+import { formatNamespaceFlag, quoteShellArgument } from '../../util/pure/shell.ts';
 import type { ServiceObject } from '../kubernetes/objects.ts';
 import { listDeclaredPorts } from '../kubernetes/pods.ts';
 import { listServerSettings } from './declared-config.ts';
@@ -26,7 +26,6 @@ import { type Advice, createNote, listMessagesAbout, type Message } from './mess
 import { type EditedSet, findSplitEnsemble } from './restarts.ts';
 import { findServiceUse } from './service-uses.ts';
 import { readUndoRecord } from './undo-record.ts';
-import { formatNamespaceFlag } from './update-strategy.ts';
 
 /**
  * The predecessor of `publishNotReadyAddresses`. EndpointSlices never supported it, and Kubernetes
@@ -323,7 +322,7 @@ export function warnAboutServiceOnRemoval(
       `if you installed the sidecar with --gate, applying this manifest also removes ${SETTING} from ${formatObjectName(service)}. ${RESTORATION_ORDER}`
     );
   }
-  const namespace = formatNamespaceFlag(set);
+  const namespace = formatNamespaceFlag(set.metadata.namespace);
   return (
     isGated(set) && {
       level: 'note',

@@ -1,8 +1,8 @@
 import { UsageError } from '../../config/usage-error.ts';
 import { formatLoginKeys } from '../../model/login-key.ts';
-import { quoteShellArgument } from '../../util/pure/shell.ts';
 import type { StatefulSetObject } from '../kubernetes/objects.ts';
 import {
+  formatStatefulSetTarget,
   formatStrategyPatchCommand,
   hasParallelPodManagement,
   mayRecreatePodsFromOldTemplate,
@@ -72,15 +72,6 @@ export function listChangesForOnDeleteStrategy(): readonly FieldChange[] {
   }));
 }
 
-/** Returns ` -n NAMESPACE` for a printed command, or nothing if the manifest has no namespace. */
-export function formatNamespaceFlag({ metadata: { namespace } }: StatefulSetObject): string {
-  return namespace ? ` -n ${quoteShellArgument(namespace)}` : '';
-}
-
-function formatTarget(set: StatefulSetObject): string {
-  return quoteShellArgument(`statefulset/${set.metadata.name}`) + formatNamespaceFlag(set);
-}
-
 /** `rollout` and `diagnose` query the servers themselves, so they need a login as the sidecar does. */
 export function formatLoginFlag({ podLogin, loginKeys }: LoginOptions): string {
   if (!podLogin) return '';
@@ -88,11 +79,11 @@ export function formatLoginFlag({ podLogin, loginKeys }: LoginOptions): string {
 }
 
 export function formatRolloutCommand(set: StatefulSetObject, login: LoginOptions = {}): string {
-  return `quorum-probe rollout ${formatTarget(set)}${formatLoginFlag(login)}`;
+  return `quorum-probe rollout ${formatStatefulSetTarget(set)}${formatLoginFlag(login)}`;
 }
 
 export function formatRolloutStatusCommand(set: StatefulSetObject): string {
-  return `kubectl rollout status ${formatTarget(set)}`;
+  return `kubectl rollout status ${formatStatefulSetTarget(set)}`;
 }
 
 /**

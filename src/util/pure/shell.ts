@@ -8,3 +8,11 @@ const PLAIN_WORD = /^[\w%+,./:@-][\w%+,./:=@-]*$/;
 export function quoteShellArgument(value: string): string {
   return PLAIN_WORD.test(value) ? value : `'${value.replaceAll("'", String.raw`'\''`)}'`;
 }
+
+/**
+ * Returns ` -n NAMESPACE`, or nothing if the namespace is unknown. Without this flag, a pasted command
+ * could act on an ensemble of the same name in the user's current namespace.
+ */
+export function formatNamespaceFlag(namespace: string | null | undefined): string {
+  return namespace ? ` -n ${quoteShellArgument(namespace)}` : '';
+}

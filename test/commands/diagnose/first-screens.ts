@@ -7,6 +7,9 @@ import { diagnosisSchema } from '../../../src/cli/inspection/analyze/schema.ts';
 import { runDiagnoseWith } from '../../cli/inspection/fake-cluster.ts';
 
 const FIRST_SCREEN_LINES = 12;
+/** Matches a command that changes a named object, up to the end of its clause. */
+const CHANGING_COMMAND =
+  /(?:kubectl (?:delete|edit|label|patch|scale|rollout undo)|quorum-probe rollout) (?:pod|service|statefulset|configmap)[ /][a-z][^,."]*/g;
 
 interface FirstScreen {
   /** The code of the first cause. */
@@ -283,12 +286,14 @@ const RESIZE_SCREENS = {
   'resize-hangs': {
     cause: 'voter-lists-differ',
     proof: /zookeeper-2 and zookeeper-3 cannot join/,
-    fix: /kubectl delete pod zookeeper-0/,
+    fix: /delete zookeeper-0/,
+    commands: ['kubectl delete pod zookeeper-0'],
   },
   'resize-leader-has-old-list': {
     cause: 'voter-lists-differ',
     proof: /zookeeper-0 and zookeeper-3 cannot join/,
-    fix: /kubectl delete pod zookeeper-1, so that this leader/,
+    fix: /delete zookeeper-1, so that this leader/,
+    commands: ['kubectl delete pod zookeeper-1'],
   },
   'scaled-below-voters': {
     cause: 'scaled-below-voters',
@@ -367,6 +372,8 @@ export async function assertFirstScreen(folder: string, expected: FirstScreen): 
     out,
   );
   for (const command of commands) assert.ok(screen.includes(command), out);
+  for (const [command] of JSON.stringify(causes).matchAll(CHANGING_COMMAND))
+    assert.match(command, / -n /, 'a pasted command would act in the current namespace');
   if (expected.evidence !== undefined)
     assert.match(causes.flatMap(({ evidence }) => evidence).join('\n'), expected.evidence, out);
 }

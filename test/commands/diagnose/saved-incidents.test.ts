@@ -150,7 +150,10 @@ test('sidecars that the mesh keeps apart get a note, and the ensemble stays heal
 test('a resize in which only the leader has the old list leads to the restart of the leader', async (t) => {
   const { diagnosis } = await diagnoseSavedIncident(t, 'resize-stuck-on-leader');
   assert.match(diagnosis.summary, /resize is stuck: zookeeper-0 and zookeeper-3 cannot join/);
-  assert.match(diagnosis.causes[0]?.remedy ?? '', /kubectl delete pod zookeeper-1,/);
+  assert.match(
+    diagnosis.causes[0]?.commands?.join() ?? '',
+    /^kubectl delete pod zookeeper-1 -n \S+$/,
+  );
 });
 
 test('no working member is deleted for a resize while another member has no connection', async (t) => {
@@ -162,7 +165,7 @@ test('no working member is deleted for a resize while another member has no conn
     }
   });
   assert.ok(diagnosis.causes.some(({ code }) => code === 'voter-lists-differ'));
-  for (const { remedy } of diagnosis.causes) assert.doesNotMatch(remedy, /delete pod/);
+  assert.doesNotMatch(JSON.stringify(diagnosis.causes), /delete pod/);
 });
 
 test('a suspected shared volume does not demote a split brain', async (t) => {

@@ -21,7 +21,7 @@ test('a valid Kubernetes name is not quoted', () => {
 test('no message passes an unquoted name to kubectl or echo', () => {
   const root = join(import.meta.dirname, '../../../src');
   const unquoted =
-    /(?:kubectl (?:patch|delete|describe|scale|logs|port-forward) (?:[a-z,]+[ /])?|echo '?)\$\{(?!quoteShellArgument|formatTarget|formatNamespaceFlag)/;
+    /(?:kubectl (?:patch|delete|describe|scale|logs|port-forward) (?:[a-z,]+[ /])?|echo '?)\$\{(?!quoteShellArgument|formatStatefulSetTarget|formatNamespaceFlag)/;
   const offenders = readdirSync(root, { recursive: true, encoding: 'utf8' }).filter(
     (path) => path.endsWith('.ts') && unquoted.test(readFileSync(join(root, path), 'utf8')),
   );

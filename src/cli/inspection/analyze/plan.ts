@@ -79,10 +79,7 @@ export function selectPlan(causes: readonly DiagnosedProblem[]): DiagnosedProble
   const [first, next] = causes.filter(isWarningOrCritical);
   if (first === undefined || next === undefined) return first;
   const hasLedToFirst = isChange(next) && next.severity === 'critical' && shareMember(first, next);
-  // After the remedy's own deletion, the pods that the rollback deletes may have become voters.
-  const deletesPod = first.remedy.includes('kubectl delete pod');
-  const isComplete =
-    first.commands !== undefined || deletesPod || hasTrait(first.code, 'risks-data');
+  const isComplete = first.commands !== undefined || hasTrait(first.code, 'risks-data');
   if (!hasLedToFirst || isComplete || next.commands === undefined) return first;
   // The rollback says itself which pods to delete, and which to keep.
   const [repair = ''] = first.remedy

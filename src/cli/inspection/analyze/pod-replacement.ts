@@ -1,7 +1,7 @@
 /** Decides which failing pods may be deleted, so that they return with corrected settings. */
 import { adviseProtectingData, needsAnotherMember } from '../../../problems/quorum-remedies.ts';
 import { REPLACE_POD_ADVICE } from '../../../problems/remedy.ts';
-import { quoteShellArgument } from '../../../util/pure/shell.ts';
+import { formatNamespaceFlag, quoteShellArgument } from '../../../util/pure/shell.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
 import type { ChangeContext, ComparedMember } from './change-members.ts';
 import type { DiagnosedProblem } from './schema.ts';
@@ -41,7 +41,8 @@ export function adviseDeletion(
   return createStep(
     `${backup}Then delete ${subject}, and restart no other member.${isComplete ? '' : ' Run diagnose again afterwards.'}`,
     ...deletable.map(
-      ({ name }) => `kubectl delete pod ${quoteShellArgument(name)}${formatNamespaceFlag(context)}`,
+      ({ name }) =>
+        `kubectl delete pod ${quoteShellArgument(name)}${formatNamespaceFlag(context.namespace)}`,
     ),
   );
 }
@@ -134,10 +135,6 @@ function describeFields(lines: readonly string[] = []): string {
 
 function joinNames(members: readonly ComparedMember[]): string {
   return joinWithAnd(members.map(({ name }) => name));
-}
-
-export function formatNamespaceFlag({ namespace }: ChangeContext): string {
-  return namespace === null ? '' : ` -n ${quoteShellArgument(namespace)}`;
 }
 
 export function createStep(remedy: string, ...commands: string[]): Advice {

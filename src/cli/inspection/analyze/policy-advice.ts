@@ -2,7 +2,7 @@
 
 import { formatPolicyName } from '../../../problems/policy-command.ts';
 import { REPLACE_POD_ADVICE } from '../../../problems/remedy.ts';
-import { quoteShellArgument } from '../../../util/pure/shell.ts';
+import { formatNamespaceFlag, quoteShellArgument } from '../../../util/pure/shell.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
 import { CONTAINER_NAME } from '../../kubernetes/pods.ts';
 import { isContainerFailing } from './containers.ts';
@@ -54,7 +54,7 @@ export function adaptPolicyAdvice(
 }
 
 export function formatRestartCommand(statefulSet: string, namespace: string | null): string {
-  const flag = namespace === null ? '' : ` -n ${quoteShellArgument(namespace)}`;
+  const flag = formatNamespaceFlag(namespace);
   return `quorum-probe rollout ${quoteShellArgument(`statefulset/${statefulSet}`)}${flag} --restart`;
 }
 

@@ -1,12 +1,11 @@
 /** Explains how to revert a change without stopping a member that the quorum needs. */
-import { quoteShellArgument } from '../../../util/pure/shell.ts';
+import { formatNamespaceFlag, quoteShellArgument } from '../../../util/pure/shell.ts';
 import type { ObjectOwner } from '../collect/change-history.ts';
 import type { ChangeContext, ComparedMember } from './change-members.ts';
 import {
   type Advice,
   adviseDeletion,
   createStep,
-  formatNamespaceFlag,
   joinSteps,
   risksLastCopy,
 } from './pod-replacement.ts';
@@ -26,7 +25,7 @@ export function adviseRollback(
     const text = 'The template has changed again, so check that it is now correct.';
     return joinSteps(createStep(text, ...(strategyPatch ? [strategyPatch] : [])), deletion);
   }
-  const flag = formatNamespaceFlag(context);
+  const flag = formatNamespaceFlag(context.namespace);
   // Without a number, kubectl returns to the previous revision, which may be broken too.
   const number =
     revisions.find(({ name }) => name === target)?.number ??
@@ -58,7 +57,7 @@ export function adviseConfigMapRestore(
 ): Advice {
   const edit = createStep(
     'Restore the content from your own copy, because Kubernetes keeps no earlier version.',
-    `kubectl edit configmap ${quoteShellArgument(name)}${formatNamespaceFlag(context)}`,
+    `kubectl edit configmap ${quoteShellArgument(name)}${formatNamespaceFlag(context.namespace)}`,
   );
   return joinSteps(adaptToOwner(edit, owner), adviseDeletion(context, failing, isGuess));
 }

@@ -5,7 +5,7 @@ import {
   formatPolicyRemoval,
 } from '../../../problems/policy-command.ts';
 import { REPLACE_POD_ADVICE } from '../../../problems/remedy.ts';
-import { quoteShellArgument } from '../../../util/pure/shell.ts';
+import { formatNamespaceFlag, quoteShellArgument } from '../../../util/pure/shell.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
 import type { CollectedEnsembleData } from '../collect/collection.ts';
 import type { EvaluatedMember } from './evaluate-member.ts';
@@ -67,7 +67,7 @@ function describeRepair(
     };
   const { statefulSet, isConfirmed } = admittedSidecar;
   const policy = sidecarPolicy?.name ?? formatPolicyName(namespace, statefulSet);
-  const flag = namespace === null ? '' : ` -n ${quoteShellArgument(namespace)}`;
+  const flag = formatNamespaceFlag(namespace);
   return {
     origin: ` from ${isConfirmed ? '' : 'an earlier template or from '}the admission policy ${policy}`,
     remedy:

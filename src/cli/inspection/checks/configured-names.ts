@@ -1,7 +1,7 @@
 import { isIP } from 'node:net';
 import { listPeerPorts } from '../../../model/profile.ts';
 import { formatRemedy } from '../../../problems/cause-remedies.ts';
-import { quoteShellArgument } from '../../../util/pure/shell.ts';
+import { formatNamespaceFlag, quoteShellArgument } from '../../../util/pure/shell.ts';
 import { sanitizeLine } from '../../../util/terminal.ts';
 import { listLongRunningContainers, summarizeContainer } from '../../kubernetes/pods.ts';
 import type { ClusterResources } from '../collect/cluster-resources.ts';
@@ -66,7 +66,7 @@ export function checkConfiguredNames(
       headline: `the StatefulSet's serviceName is ${service}, but the servers look for each other under the headless Service ${intended}`,
       evidence,
       cause: `DNS publishes the pods' names only under serviceName, and ${service} is not a headless Service.`,
-      remedy: `Set serviceName: ${intended}. Because the field is immutable, run kubectl delete statefulset ${quoteShellArgument(set.metadata.name)} --cascade=orphan before you apply it. Then replace the pods, whose volumes are kept.`,
+      remedy: `Set serviceName: ${intended}. Because the field is immutable, run kubectl delete statefulset ${quoteShellArgument(set.metadata.name)} --cascade=orphan${formatNamespaceFlag(set.metadata.namespace)} before you apply it. Then replace the pods, whose volumes are kept.`,
     });
   }
   return createResourceFinding({

@@ -1,5 +1,5 @@
 import { formatRemedy } from '../../../problems/cause-remedies.ts';
-import { quoteShellArgument } from '../../../util/pure/shell.ts';
+import { formatNamespaceFlag, quoteShellArgument } from '../../../util/pure/shell.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
 import { resolvePodCount } from '../../kubernetes/disruption-budget.ts';
 import { formatFieldManagerFlag } from '../../kubernetes/field-manager.ts';
@@ -7,6 +7,7 @@ import type { ContainerObject } from '../../kubernetes/objects.ts';
 import { isQuorumProbeContainer } from '../../kubernetes/pods.ts';
 import {
   findOperatorResource,
+  formatStatefulSetTarget,
   hasParallelPodManagement,
   isPodOutdated,
   requiresManualPodReplacement,
@@ -103,12 +104,15 @@ function checkParallelPodManagement({
   )
     return null;
   const { name } = set.metadata;
-  const target = `statefulset/${quoteShellArgument(name)}`;
+  const target = formatStatefulSetTarget(set);
   const resource = findOperatorResource(set);
   const remedy = resource
     ? `Set the update strategy OnDelete in ${resource}, because its operator would undo a change to the StatefulSet. Then replace the pods with quorum-probe rollout ${target}.`
     : formatRemedy('parallel-gated-set', {
-        NAME: quoteShellArgument(name) + formatFieldManagerFlag(set),
+        NAME:
+          quoteShellArgument(name) +
+          formatNamespaceFlag(set.metadata.namespace) +
+          formatFieldManagerFlag(set),
         TARGET: target,
       });
   const deletesAll = minor !== null && minor >= FIRST_MINOR_THAT_DELETES_ALL;
@@ -162,14 +166,14 @@ function checkOutdatedPods({ set, pods }: ClusterResources): KubernetesResourceP
   const outdated = pods.filter((pod) => isPodOutdated(pod, set));
   if (outdated.length === 0) return null;
   const names = joinWithAnd(outdated.map(({ metadata }) => metadata.name));
-  const target = `statefulset/${set.metadata.name}`;
+  const target = formatStatefulSetTarget(set);
   const isManual = usesOnDeleteStrategy(set);
   const isUpdatedPodUnready = pods.some(
     (pod) => !outdated.includes(pod) && summarizePodStatus(pod).ready === false,
   );
   const nextStep = isManual
-    ? `Run quorum-probe rollout ${quoteShellArgument(target)}, because the next drain would otherwise start a revision that nobody has tried.`
-    : `Follow the update with kubectl rollout status ${quoteShellArgument(target)}.`;
+    ? `Run quorum-probe rollout ${target}, because the next drain would otherwise start a revision that nobody has tried.`
+    : `Follow the update with kubectl rollout status ${target}.`;
   return createResourceFinding({
     code: 'pods-outdated',
     severity: 'info',

@@ -1,7 +1,7 @@
 import { isPeerPort, type Profile } from '../../../model/profile.ts';
 import { formatRemedy } from '../../../problems/cause-remedies.ts';
 import { hasServiceLookupInImage } from '../../../profiles/detect.ts';
-import { quoteShellArgument } from '../../../util/pure/shell.ts';
+import { formatNamespaceFlag, quoteShellArgument } from '../../../util/pure/shell.ts';
 import { joinWithAnd, sanitizeLine } from '../../../util/terminal.ts';
 import { formatFieldManagerFlag } from '../../kubernetes/field-manager.ts';
 import { matchesSelector } from '../../kubernetes/label-selector.ts';
@@ -62,7 +62,10 @@ export function checkPublishNotReadyAddresses({
     cause:
       'DNS publishes only ready pods, but a member cannot become ready until the members can resolve each other.',
     remedy: formatRemedy('service-hides-unready', {
-      SERVICE: quoteShellArgument(name) + formatFieldManagerFlag(service),
+      SERVICE:
+        quoteShellArgument(name) +
+        formatNamespaceFlag(service.metadata.namespace) +
+        formatFieldManagerFlag(service),
     }),
   });
 }

@@ -1,6 +1,6 @@
 import { UsageError } from '../../../config/usage-error.ts';
 import { compareNames } from '../../../model/member-names.ts';
-import { quoteShellArgument } from '../../../util/pure/shell.ts';
+import { formatNamespaceFlag, quoteShellArgument } from '../../../util/pure/shell.ts';
 import { getObjects, type Kubectl, type KubectlGetFailure } from '../../kubernetes/kubectl.ts';
 import {
   type ConfigMapObject,
@@ -68,7 +68,7 @@ export async function fetchEnsembleKubernetesObjects(
     const resource = findOperatorResource(found.set);
     const how = resource
       ? `in ${resource}`
-      : `with kubectl scale ${quoteShellArgument(set)} --replicas=N`;
+      : `with kubectl scale ${quoteShellArgument(set)} --replicas=N${formatNamespaceFlag(namespace)}`;
     throw new UsageError(
       `no pods found for ${set}, because it is scaled to 0 replicas; restore the previous number ${how}`,
     );

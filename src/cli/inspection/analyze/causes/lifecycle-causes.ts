@@ -4,7 +4,7 @@ import { getStopRequirements } from '../../../../collectors/server/stop-requirem
 import { formatRemedy } from '../../../../problems/cause-remedies.ts';
 import { getMajority } from '../../../../quorum/ensemble/voter-list.ts';
 import { computeMajorityThreshold } from '../../../../quorum/members/resolve-members.ts';
-import { quoteShellArgument } from '../../../../util/pure/shell.ts';
+import { formatNamespaceFlag, quoteShellArgument } from '../../../../util/pure/shell.ts';
 import { joinWithAnd } from '../../../../util/terminal.ts';
 import { describeContainerState } from '../containers.ts';
 import {
@@ -162,7 +162,7 @@ export function findOrderedStartDeadlock(context: AnalysisContext): DiagnosedPro
 }
 
 /** Reports running members that the StatefulSet has released because their labels have changed. */
-export function findReleasedPods({ members }: AnalysisContext): DiagnosedProblem[] {
+export function findReleasedPods({ members, namespace }: AnalysisContext): DiagnosedProblem[] {
   return members.flatMap(({ name, details: { missingLabels } }) => {
     if (missingLabels === undefined) return [];
     const labels = missingLabels.map(quoteShellArgument).join(' ');
@@ -173,7 +173,10 @@ export function findReleasedPods({ members }: AnalysisContext): DiagnosedProblem
       summary: `The StatefulSet no longer manages ${name}, and cannot create another pod with that name.`,
       cause:
         'A label of the pod was removed or changed. Services and budgets that select the label have lost the pod too, so its DNS name may be gone.',
-      remedy: formatRemedy('pod-not-selected', { POD: quoteShellArgument(name), LABELS: labels }),
+      remedy: formatRemedy('pod-not-selected', {
+        POD: quoteShellArgument(name),
+        LABELS: labels + formatNamespaceFlag(namespace),
+      }),
       evidence: [],
     });
   });

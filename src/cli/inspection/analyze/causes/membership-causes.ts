@@ -7,7 +7,7 @@ import {
 } from '../../../../quorum/ensemble/split-brain.ts';
 import { computeMajorityThreshold } from '../../../../quorum/members/resolve-members.ts';
 import { groupBy } from '../../../../util/pure/collections.ts';
-import { quoteShellArgument } from '../../../../util/pure/shell.ts';
+import { formatNamespaceFlag, quoteShellArgument } from '../../../../util/pure/shell.ts';
 import { joinWithAnd } from '../../../../util/terminal.ts';
 import { formatVoters, includesMember, type MemberList } from '../../collect/member-lists.ts';
 import {
@@ -177,7 +177,10 @@ export function findDifferingVoterLists(context: AnalysisContext): DiagnosedProb
       headline: `the resize is stuck: ${joinWithAnd(listNames(blocked))} cannot join a leader that has the old voter list`,
       cause:
         'The leader and its followers are not a majority of the new voter list, so the updated members do not accept the leader. If pod readiness depends on the quorum, a rolling update waits for those members indefinitely.',
-      remedy: `If the resize stays stuck for more than a minute, run kubectl delete pod ${quoteShellArgument(outdated.name)}, so that this ${isLeader(outdated) ? 'leader' : 'follower'} restarts with the new voter list. Writes pause until the next election is over. Then run diagnose again, because that election can leave the resize stuck once more. For future resizes, follow ${RESIZE_GUIDE}.`,
+      remedy: `If the resize stays stuck for more than a minute, delete ${outdated.name}, so that this ${isLeader(outdated) ? 'leader' : 'follower'} restarts with the new voter list. Writes pause until the next election is over. Then run diagnose again, because that election can leave the resize stuck once more. For future resizes, follow ${RESIZE_GUIDE}.`,
+      commands: [
+        `kubectl delete pod ${quoteShellArgument(outdated.name)}${formatNamespaceFlag(context.namespace)}`,
+      ],
     },
   ];
 }

@@ -2,7 +2,7 @@ import { isReadable } from '../../../../model/server-status.ts';
 import { formatRemedy } from '../../../../problems/cause-remedies.ts';
 import { hasTrait } from '../../../../problems/findings.ts';
 import { REPLACE_POD_ADVICE } from '../../../../problems/remedy.ts';
-import { quoteShellArgument } from '../../../../util/pure/shell.ts';
+import { formatNamespaceFlag, quoteShellArgument } from '../../../../util/pure/shell.ts';
 import { joinWithAnd } from '../../../../util/terminal.ts';
 import type { ContainerState } from '../../collect/collection.ts';
 import { describeContainerState, findFailedDataServer, isContainerFailing } from '../containers.ts';
@@ -24,7 +24,7 @@ import { explainExit, explainLog, isQuotedError, mergeExplanationsByQuote } from
  * Searches the container states, server logs and Kubernetes events for the reasons why members are
  * not in the quorum.
  */
-export function findPodFailureCauses({ members }: AnalysisContext): DiagnosedProblem[] {
+export function findPodFailureCauses({ members, namespace }: AnalysisContext): DiagnosedProblem[] {
   const explanations = members.flatMap((member) => {
     if (!isFailing(member, members)) return [];
     // Ignore an earlier crash if the server is running and has recovered. A server has recovered if
@@ -36,7 +36,9 @@ export function findPodFailureCauses({ members }: AnalysisContext): DiagnosedPro
     const fromEvents = seemsToWork ? null : explainEvents(member);
     // A pod on a lost node also stays Terminating, and the node is then the cause.
     if (member.details.isTerminating)
-      return fromEvents?.code === 'node-not-ready' ? fromEvents : explainTermination(member);
+      return fromEvents?.code === 'node-not-ready'
+        ? fromEvents
+        : explainTermination(member, namespace);
     const fromLog = explainLog(member, members.length);
     const fromKubernetes =
       explainCpuThrottling(member) ??
@@ -135,10 +137,13 @@ function explainSilentNode(
   };
 }
 
-function explainTermination(member: EvaluatedMember): MemberFailureExplanation {
+function explainTermination(
+  member: EvaluatedMember,
+  namespace: AnalysisContext['namespace'],
+): MemberFailureExplanation {
   const { name, details } = member;
   const common = { member: name, code: 'pod-terminating', evidence: [] };
-  const pod = quoteShellArgument(name);
+  const pod = quoteShellArgument(name) + formatNamespaceFlag(namespace);
   const finalizers = joinWithAnd(details.finalizers ?? []);
   const hasExited = details.containers.every(({ isRunning }) => !isRunning);
   if (hasExited && finalizers !== '') {

@@ -1,7 +1,7 @@
 /** Finds a StatefulSet whose replicas were changed without the servers' voter list. */
 import { getFirstDnsLabel } from '../../../../model/member-names.ts';
 import { formatRemedy } from '../../../../problems/cause-remedies.ts';
-import { quoteShellArgument } from '../../../../util/pure/shell.ts';
+import { formatNamespaceFlag, quoteShellArgument } from '../../../../util/pure/shell.ts';
 import { joinWithAnd } from '../../../../util/terminal.ts';
 import type { CollectedPod } from '../../collect/collection.ts';
 import { formatVoters, includesMember } from '../../collect/member-lists.ts';
@@ -141,7 +141,7 @@ function adviseScaling(
       remedy: `${remedy} Set the replicas in Git and let ${owner.name} apply them, because it would undo a change to the StatefulSet.`,
     };
   const target = `statefulset/${removeOrdinal(pod)}`;
-  const flag = namespace ? ` -n ${quoteShellArgument(namespace)}` : '';
+  const flag = formatNamespaceFlag(namespace);
   return {
     remedy,
     commands: [`kubectl scale ${quoteShellArgument(target)} --replicas=${replicas}${flag}`],
