@@ -18,6 +18,7 @@ import {
 import { isConfirmedCause } from './observations.ts';
 import { failsOnlyInAdmittedSidecar } from './policy-advice.ts';
 import { isOwnError, isWarningOrCritical } from './ranking.ts';
+import { isWaitingForPeers } from './repair-state.ts';
 import type { DiagnosedProblem } from './schema.ts';
 
 export type ComparedMember = ChangeHistory['pods'][number] & {
@@ -89,7 +90,7 @@ export function classifyMembers(
     const unreadyMs = ready === false ? details.unreadyMs : null;
     const own = causes.filter((cause) => cause.members.includes(name));
     const hasServerWorked = hasWorkedSinceStart(member, pod?.serverAgeMs ?? null);
-    const state = determineState(member, members, own, pod?.serverAgeMs ?? details.unreadyMs);
+    const state = determineState(member, context, own, pod?.serverAgeMs ?? details.unreadyMs);
     return {
       name,
       ageMs,
@@ -181,7 +182,7 @@ function hasWorkedSinceStart(member: EvaluatedMember, serverAgeMs: number | null
 
 function determineState(
   member: EvaluatedMember,
-  members: readonly EvaluatedMember[],
+  context: AnalysisContext,
   causes: readonly DiagnosedProblem[],
   serverAgeMs: number,
 ): ComparedMember['state'] {
@@ -196,23 +197,15 @@ function determineState(
   const inQuorum = isInQuorum(member);
   const isBlamed = causes.some(namesFault);
   if (inQuorum === null) return isBlamed && member.ready === false ? 'blamed' : 'undecided';
-  if (inQuorum && !isMissedByLeader(member, members)) return 'working';
+  if (inQuorum && !isMissedByLeader(member, context.members)) return 'working';
   if (hasCrashed(member) || (isMemberDown(member) && causes.some(isConfirmedCause)))
     return 'failing';
-  if (!isBlamed && !hasCause('hung') && isWaitingForPeers(member, members)) return 'undecided';
+  if (!isBlamed && !hasCause('hung') && isWaitingForPeers(member, context)) return 'undecided';
   const hasContact = hasCause('member-syncing') || member.server?.state === 'serving';
   if (!hasContact && serverAgeMs > chooseStartGraceMs(member)) return 'failing';
   // A pod that is old enough to be blamed for a fault is old enough to be compared.
   if (isBlamed) return 'blamed';
   return causes.some(isWarningOrCritical) ? 'joining' : 'undecided';
-}
-
-/** A running server cannot join while most others are down, whatever its revision is. */
-function isWaitingForPeers(member: EvaluatedMember, members: readonly EvaluatedMember[]): boolean {
-  const down = members.filter(isMemberDown);
-  // With OrderedReady, an unready pod can itself be the reason that the others do not exist.
-  const mayBlockPeers = member.ready === false && down.some(({ phase }) => phase === 'Absent');
-  return !isMemberDown(member) && !mayBlockPeers && down.length * 2 >= members.length;
 }
 
 /** Returns true if the problem is reported as a cause, and says more than that a member is out. */

@@ -39,7 +39,6 @@ export function assessRepairState(context: AnalysisContext): RepairState {
     .filter((member) => !hasLostData(member));
   const running = undamaged.filter(isRunning);
   const confirmed = running.filter(hasShownData);
-  const majority = voterList ? getMajority(voterList) : computeMajorityThreshold(members.length);
   return {
     quorum: hasQuorum ? 'present' : isQuorumLost ? 'lost' : 'unknown',
     intact: listNames(isDataInVote && confirmed.length > 0 ? confirmed : running),
@@ -49,8 +48,24 @@ export function assessRepairState(context: AnalysisContext): RepairState {
       running.filter((one) => getDataRole(one) === 'replica' && !hasRunningPrimary(one, members)),
     ),
     candidates: listNames(undamaged.filter((member) => !waitsForEarlierPod(member, context))),
-    majority: isDataInVote ? majority : null,
+    majority: isDataInVote ? computeMajority(context) : null,
   };
+}
+
+function computeMajority({ members, voterList }: AnalysisContext): number {
+  return voterList ? getMajority(voterList) : computeMajorityThreshold(members.length);
+}
+
+/** Returns true if the server runs, but too many voters are down for it to join, whatever its revision is. */
+export function isWaitingForPeers(member: EvaluatedMember, context: AnalysisContext): boolean {
+  const voters = context.members.filter(
+    ({ name }) => context.voterList?.voters.includes(name) ?? true,
+  );
+  const runningCount = voters.filter((voter) => !isMemberDown(voter)).length;
+  // The unready pod or its revision can be the reason that the others do not exist.
+  const mayBlockPeers = member.ready === false && voters.some(({ phase }) => phase === 'Absent');
+  const isMajorityDown = runningCount < Math.min(voters.length, computeMajority(context));
+  return !isMemberDown(member) && !mayBlockPeers && isMajorityDown;
 }
 
 function hasLostData(member: EvaluatedMember): boolean {

@@ -4,8 +4,9 @@ import { test } from 'node:test';
 import { selectPlan } from '../../../../src/cli/inspection/analyze/plan.ts';
 import type { EnsembleDiagnosis } from '../../../../src/cli/inspection/analyze/schema.ts';
 import type { CollectedPod } from '../../../../src/cli/inspection/collect/collection.ts';
+import { analyzeCollectedData } from '../../../../src/cli/inspection/inspect.ts';
 import { formatDiagnosis } from '../../../../src/commands/diagnose/format.ts';
-import { diagnoseSaved } from './saved-diagnosis.ts';
+import { diagnoseSaved, loadSaved, NO_OVERRIDES } from './saved-diagnosis.ts';
 
 const FORMAT = { colour: false, width: 100 };
 
@@ -179,17 +180,24 @@ test("one killed server does not make a recent revision the origin of every memb
 });
 
 test('a repaired template is not rolled back while its first pod only waits for the others', async (t) => {
-  const listCommandsIfReady = async (ready: boolean) =>
-    listCommands(
-      await diagnoseSaved(t, 'quota-after-upgrade', (pod) => ({
-        ...pod,
-        facts: pod.facts.name === 'zk-0' ? { ...pod.facts, ready } : pod.facts,
-        details: pod.details && { ...pod.details, events: [], unreadyMs: 119_000 },
-      })),
+  const saved = await loadSaved(t, 'quota-after-upgrade');
+  // With this option, `observers` overrides the servers' own list.
+  const size = { kind: 'known', members: 3, by: '--ensemble-size' } as const;
+  const listCommandsIf = ({ ready, observers = [] }: { ready: boolean; observers?: string[] }) => {
+    const pods = saved.pods.map((pod) => ({
+      ...pod,
+      facts: pod.facts.name === 'zk-0' ? { ...pod.facts, ready } : pod.facts,
+      details: pod.details && { ...pod.details, events: [], unreadyMs: 119_000 },
+    }));
+    return listCommands(
+      analyzeCollectedData({ ...saved, pods, size }, { ...NO_OVERRIDES, observers }).diagnosis,
     );
-  assert.deepEqual(await listCommandsIfReady(true), []);
+  };
+  assert.deepEqual(listCommandsIf({ ready: true }), []);
+  // No server waits for members without a vote.
+  assert.match(listCommandsIf({ ready: true, observers: ['zk-1', 'zk-2'] }).join(), /rollout undo/);
   // An unready pod can keep the controller from creating the others.
-  assert.match((await listCommandsIfReady(false)).join(), /rollout undo/);
+  assert.match(listCommandsIf({ ready: false }).join(), /rollout undo/);
 });
 
 test('a server that has restarted and rejoined during the diagnosis is not deleted', async (t) => {
