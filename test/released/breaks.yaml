@@ -729,6 +729,12 @@
   do: If a script takes that deletion from `remedy`, read `commands`.
   gone: []
   after: 0.8.0
+- what: "If a pod is less than two minutes old, `rollout` waits before it refuses for a fault that may be temporary."
+  wasWrong: Right after a resize, it refused with `quorum-at-risk` while the new voter was opening its election port.
+  why: Only the readings after the plan had to last.
+  do: Remove any pause between the apply and `rollout`.
+  gone: []
+  after: 0.8.0
 - what: "`diagnose` reports `scaled-beyond-voters` only if a configured member list lacks the pod."
   wasWrong: It advised scaling away a crashed member that the other servers had dropped from their list.
   why: A list that the servers maintain does not show that the StatefulSet has grown.

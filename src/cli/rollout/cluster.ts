@@ -268,6 +268,7 @@ export function createRolloutClusterClient(
       memory = rememberInspection(memory, inspection, clock());
       const restartUids = [...ownRestartUids, ...readRestartUids(located.set)];
       const context = {
+        now: wallClock(),
         memory,
         acceptedRisks,
         budgets: await budgets,

@@ -19,7 +19,7 @@ import { type Plan, recordCompletion, replacePods } from './replace-pods.ts';
 import { describeResumedRestart, isRestartOutdated } from './restart.ts';
 import { omitRiskOffers } from './risks.ts';
 import { listPodsToReplace, type RolloutPodSelection, selectPods } from './selection.ts';
-import { STABLE_MS } from './stability.ts';
+import { createStabilityTimer, STABLE_MS } from './stability.ts';
 import type { RolloutState } from './state.ts';
 import { actsOnPod } from './step.ts';
 import { requireIdleController } from './update-strategy.ts';
@@ -33,7 +33,7 @@ export async function executeRollout(
   dependencies: RolloutDependencies,
 ): Promise<void> {
   const { cluster, clock, print, confirm } = dependencies;
-  const state = await readObservedState(options, dependencies);
+  const state = await readSettledState(options, dependencies);
   const readMs = clock();
   const plan = await planRollout(state, options, dependencies);
   const { selection, step, preflight } = plan;
@@ -64,7 +64,6 @@ async function planRollout(
   options: RolloutOptions,
   { cluster, print }: RolloutDependencies,
 ): Promise<Plan> {
-  requireIdleController(state, options);
   let selection = selectPods(state, options);
   const [next] = listPodsToReplace(state, selection);
   const facts = next === undefined ? null : await cluster.readPreflightFacts(next);
@@ -93,6 +92,31 @@ function startsRestart(
   { isResuming }: RolloutPodSelection,
 ): boolean {
   return restart && !isResuming && only === null;
+}
+
+/**
+ * Reads the state for the plan. Right after a resize or an interrupted rollout, a new pod can cause a
+ * refusal that ends by itself. Such a refusal must last, as it must between two evictions.
+ */
+async function readSettledState(
+  options: RolloutOptions,
+  dependencies: RolloutDependencies,
+): Promise<RolloutState> {
+  const { clock, delay, print } = dependencies;
+  const deadlineMs = clock() + options.timeoutMs;
+  const timer = createStabilityTimer(clock);
+  let lastReason: string | null = null;
+  for (;;) {
+    const state = await readObservedState(options, dependencies);
+    requireIdleController(state, options);
+    if (!state.hasNewPod || clock() >= deadlineMs) return state;
+    const step = chooseNextStep(state, selectPods(state, options));
+    const delayed = timer.delayUntilStable(step, state);
+    if (step.kind !== 'refuse' || delayed.kind !== 'wait') return state;
+    if (delayed.reason !== lastReason) print(`Waiting: ${delayed.reason}`);
+    lastReason = delayed.reason;
+    await delay(POLL_INTERVAL_MS);
+  }
 }
 
 /**

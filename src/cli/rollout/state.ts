@@ -99,6 +99,8 @@ export interface RolloutState {
   readonly isObserved: boolean;
   /** True if every ready pod has been ready for `minReadySeconds`. */
   readonly areReadyPodsAvailable: boolean;
+  /** True if a pod is so new that its server, DNS or the network plugin may not have caught up. */
+  readonly hasNewPod: boolean;
   /**
    * False if the rollout relies on the TCP connections alone for any member, and so cannot distinguish
    * one that is still syncing from a working one.
@@ -133,7 +135,11 @@ export interface RolloutState {
 /** The first failed pull gives `ErrImagePull`, which is not listed because a retry may succeed. */
 const LASTING_IMAGE_ERRORS = ['ImagePullBackOff', 'InvalidImageName', 'ErrImageNeverPull'];
 
+/** This time covers a server's start, and the 30 s for which DNS may cache that its name does not exist. */
+const NEW_POD_MS = 120_000;
+
 interface RolloutContext {
+  readonly now: Date;
   /** What this rollout has learned so far, including from the current inspection. */
   readonly memory: RolloutMemory;
   readonly acceptedRisks: readonly RolloutRisk[];
@@ -147,7 +153,7 @@ interface RolloutContext {
 /** Builds the state from which the rollout chooses the next pod to evict. */
 export function buildRolloutState(
   inspection: EnsembleInspectionResult,
-  { memory, acceptedRisks, budgets, restartUids, creationErrors }: RolloutContext,
+  { now, memory, acceptedRisks, budgets, restartUids, creationErrors }: RolloutContext,
 ): RolloutState {
   const { located, diagnosis, parsed, splitBrain } = inspection;
   const { set, namespace } = located;
@@ -180,6 +186,9 @@ export function buildRolloutState(
     isUpdatePending:
       located.pods.some((pod) => isPodOutdated(pod, set)) ||
       (status?.currentRevision ?? status?.updateRevision) !== status?.updateRevision,
+    hasNewPod: pods.some(
+      ({ createdMs }) => createdMs > 0 && now.getTime() - createdMs < NEW_POD_MS,
+    ),
     isManagedByFlux: isManagedByFlux(set),
     operatorResource: findOperatorResource(set),
     isOrdered: spec.podManagementPolicy !== 'Parallel',

@@ -148,6 +148,7 @@ async function simulate(scenario: Scenario) {
       restartedAt: null,
       budgets: null,
       hasMesh: false,
+      hasNewPod: false,
       causes: [],
       rejoinRisks: [],
       discardData: 'move its data',
@@ -546,6 +547,32 @@ for (const [risk, scenario] of REFUSALS) {
     assert.deepEqual([accepted.code, accepted.order.length], [0, scenario.pods.length]);
   });
 }
+
+const RESIZED = { pods: [...HEALTHY, UPDATED], set: { hasNewPod: true } };
+
+test('a rollout that starts right after a resize waits for the election port of the new voter', async () => {
+  const { code, order, evictions } = await simulate({
+    ...RESIZED,
+    disturb: (nowMs) => (nowMs < 20_000 ? [{}, {}, {}, NO_ELECTION] : []),
+  });
+  assert.deepEqual([code, order.length], [0, 3]);
+  assert.ok(evictions.every(({ atMs }) => atMs >= 20_000));
+});
+
+test('a new voter whose election port stays closed is refused before anything changes', async () => {
+  const { code, order, elapsedMs, message } = await simulate({
+    ...RESIZED,
+    disturb: () => [{}, {}, {}, NO_ELECTION],
+  });
+  assert.deepEqual([code, order, elapsedMs], [1, [], 30_000]);
+  assert.match(message, /--accept-risk=quorum-at-risk/);
+});
+
+test('a new pod does not delay a refusal that cannot end by itself', async () => {
+  const set = { ...RESIZED.set, splitBrain: SPLIT_BRAIN };
+  const { code, elapsedMs } = await simulate({ ...RESIZED, set });
+  assert.deepEqual([code, elapsedMs], [1, 0]);
+});
 
 test('a standalone member leaves the client Service first, which is restored before the next rollout', async () => {
   const { message } = await simulate({ pods: [{ ...OUT, standalone: 'confirmed' }, LEADER, {}] });
