@@ -723,10 +723,10 @@
   do: Follow the remedy of the first cause.
   gone: []
   after: 0.8.0
-- what: "Each command of `diagnose` that changes an object names its namespace. The deletion that ends a stuck resize is in `commands`."
+- what: "Each command of `diagnose` that changes an object names its namespace. The deletion that ends a stuck resize is also in `commands`."
   wasWrong: A pasted command could act on an ensemble of the same name in the current namespace.
   why: The commands inside a remedy's text had no namespace.
-  do: If a script takes that deletion from `remedy`, read `commands`.
+  do: Run the commands as printed.
   gone: []
   after: 0.8.0
 - what: "If a pod is less than two minutes old, `rollout` waits before it refuses for a fault that may be temporary."

@@ -286,13 +286,13 @@ const RESIZE_SCREENS = {
   'resize-hangs': {
     cause: 'voter-lists-differ',
     proof: /zookeeper-2 and zookeeper-3 cannot join/,
-    fix: /delete zookeeper-0/,
+    fix: /kubectl delete pod zookeeper-0/,
     commands: ['kubectl delete pod zookeeper-0'],
   },
   'resize-leader-has-old-list': {
     cause: 'voter-lists-differ',
     proof: /zookeeper-0 and zookeeper-3 cannot join/,
-    fix: /delete zookeeper-1, so that this leader/,
+    fix: /kubectl delete pod zookeeper-1 -n \S+, so that this leader/,
     commands: ['kubectl delete pod zookeeper-1'],
   },
   'scaled-below-voters': {

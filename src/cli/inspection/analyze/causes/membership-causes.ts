@@ -171,16 +171,15 @@ export function findDifferingVoterLists(context: AnalysisContext): DiagnosedProb
     !context.members.some(isMemberDown) && blocked.every((one) => isConnectedToAny(one, working));
   const outdated = findOutdatedMemberToRestart(members, working);
   if (outdated === undefined || blocked.length === 0 || !canAllVote) return [unfinished];
+  const deletion = `kubectl delete pod ${quoteShellArgument(outdated.name)}${formatNamespaceFlag(context.namespace)}`;
   return [
     {
       ...unfinished,
       headline: `the resize is stuck: ${joinWithAnd(listNames(blocked))} cannot join a leader that has the old voter list`,
       cause:
         'The leader and its followers are not a majority of the new voter list, so the updated members do not accept the leader. If pod readiness depends on the quorum, a rolling update waits for those members indefinitely.',
-      remedy: `If the resize stays stuck for more than a minute, delete ${outdated.name}, so that this ${isLeader(outdated) ? 'leader' : 'follower'} restarts with the new voter list. Writes pause until the next election is over. Then run diagnose again, because that election can leave the resize stuck once more. For future resizes, follow ${RESIZE_GUIDE}.`,
-      commands: [
-        `kubectl delete pod ${quoteShellArgument(outdated.name)}${formatNamespaceFlag(context.namespace)}`,
-      ],
+      remedy: `If the resize stays stuck for more than a minute, run ${deletion}, so that this ${isLeader(outdated) ? 'leader' : 'follower'} restarts with the new voter list. Writes pause until the next election is over. Then run diagnose again, because that election can leave the resize stuck once more. For future resizes, follow ${RESIZE_GUIDE}.`,
+      commands: [deletion],
     },
   ];
 }
