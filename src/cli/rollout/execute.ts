@@ -96,7 +96,7 @@ function startsRestart(
 
 /**
  * Reads the state for the plan. Right after a resize or an interrupted rollout, a new pod can cause a
- * refusal that ends by itself. Such a refusal must last, as it must between two evictions.
+ * refusal that ends by itself. This function polls until that fault ends or has lasted for `STABLE_MS`.
  */
 async function readSettledState(
   options: RolloutOptions,

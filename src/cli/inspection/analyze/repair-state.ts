@@ -62,7 +62,8 @@ export function isWaitingForPeers(member: EvaluatedMember, context: AnalysisCont
     ({ name }) => context.voterList?.voters.includes(name) ?? true,
   );
   const runningCount = voters.filter((voter) => !isMemberDown(voter)).length;
-  // The unready pod or its revision can be the reason that the others do not exist.
+  // Missing pods do not excuse an unready one. With OrderedReady, the controller waits for it before
+  // it creates the others. With any policy, a faulty template can also prevent their creation.
   const mayBlockPeers = member.ready === false && voters.some(({ phase }) => phase === 'Absent');
   const isMajorityDown = runningCount < Math.min(voters.length, computeMajority(context));
   return !isMemberDown(member) && !mayBlockPeers && isMajorityDown;

@@ -182,8 +182,9 @@ test("one killed server does not make a recent revision the origin of every memb
 test('a repaired template is not rolled back while its first pod only waits for the others', async (t) => {
   const saved = await loadSaved(t, 'quota-after-upgrade');
   // With this option, `observers` overrides the servers' own list.
-  const size = { kind: 'known', members: 3, by: '--ensemble-size' } as const;
+  const givenSize = { kind: 'known', members: 3, by: '--ensemble-size' } as const;
   const listCommandsIf = ({ ready, observers = [] }: { ready: boolean; observers?: string[] }) => {
+    const size = observers.length > 0 ? givenSize : saved.size;
     const pods = saved.pods.map((pod) => ({
       ...pod,
       facts: pod.facts.name === 'zk-0' ? { ...pod.facts, ready } : pod.facts,
