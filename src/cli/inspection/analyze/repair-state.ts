@@ -120,7 +120,11 @@ export function fitRemedyToState(
   const affected = context.members.filter(({ name }) => cause.members.includes(name));
   const [signature] = affected.flatMap((member) => findLoggedSignature(member, cause.code) ?? []);
   const replacement = state.quorum === 'lost' ? findRemedyWithoutQuorum(cause.code) : undefined;
-  if (replacement !== undefined) return { ...cause, remedy: replacement };
+  if (replacement !== undefined) {
+    // The commands belong to the usual remedy, which needs a quorum.
+    const { commands: _, ...withoutCommands } = cause;
+    return { ...withoutCommands, remedy: replacement };
+  }
   // The steps without a quorum are safe with one too, so they also apply if only the intact members are known.
   const isStateKnown =
     state.quorum !== 'unknown' ||

@@ -245,3 +245,23 @@ test('removed pods without volumes return one at a time', async (t) => {
   }));
   assert.deepEqual(causes[0]?.commands, ['kubectl scale statefulset/zk --replicas=2 -n shop']);
 });
+
+test('a remedy that needs a quorum loses its commands without one', () => {
+  const commands = ['kubectl delete pod zk-0'];
+  const texts = { headline: '', summary: '', cause: '', remedy: '' };
+  const cause = createDiagnosedProblem({
+    code: 'voter-lists-differ',
+    members: [],
+    evidence: [],
+    commands,
+    ...texts,
+  });
+  const listCommands = (quorum: RepairState['quorum']) =>
+    fitRemedyToState(
+      cause,
+      { members: [] } as unknown as AnalysisContext,
+      { quorum } as RepairState,
+    ).commands;
+  assert.deepEqual(listCommands('present'), commands);
+  assert.equal(listCommands('lost'), undefined);
+});
