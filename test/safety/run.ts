@@ -15,8 +15,10 @@ import { parseArgs } from 'node:util';
 import { runRollout } from './drivers/rollout.ts';
 import { startSidecar } from './drivers/sidecar.ts';
 import type { Outcome } from './scenarios/outcome.ts';
-import { SUBJECTS, simulate } from './simulate.ts';
+import { SUBJECTS, type Subject, simulate } from './simulate.ts';
 import { formatExamples, formatFailureLine, formatSummary } from './summary.ts';
+
+const RUNS_PER_PROGRESS_LINE = 50;
 
 const { values } = parseArgs({
   options: {
@@ -41,12 +43,12 @@ async function runSimulations(): Promise<number> {
     seed: Number(values.seed),
     runs: Number(values.runs),
     filter: new RegExp(values.match),
-    onOutcome: printOutcome,
   };
   const summaries: string[] = [];
   let exitCode = 0;
   for (const subject of subjects) {
-    const result = await simulate({ startSidecar, runRollout }, { ...options, subject });
+    const onOutcome = createOutcomePrinter(subject);
+    const result = await simulate({ startSidecar, runRollout }, { ...options, subject, onOutcome });
     summaries.push(formatSummary(result));
     if (result.failures.length === 0) continue;
     exitCode = 1;
@@ -57,6 +59,14 @@ async function runSimulations(): Promise<number> {
   return exitCode;
 }
 
-function printOutcome(seed: number, { setup, history }: Outcome): void {
-  if (values.verbose) console.log([`\nrun with seed ${seed}`, ...setup, ...history].join('\n  '));
+/** A full simulation takes long, so it prints its progress, and names the seed of a failing run at once. */
+function createOutcomePrinter(subject: Subject): (seed: number, outcome: Outcome) => void {
+  let finished = 0;
+  return (seed, { setup, history, violations }) => {
+    finished += 1;
+    if (values.verbose) console.log([`\nrun with seed ${seed}`, ...setup, ...history].join('\n  '));
+    if (violations.length > 0) console.error(`${subject}: the run with seed ${seed} has failed`);
+    if (finished % RUNS_PER_PROGRESS_LINE === 0)
+      console.error(`${subject}: ${finished} of ${values.runs} runs have finished`);
+  };
 }
