@@ -86,12 +86,13 @@ export function explainElectionRisk(state: RolloutState, { name }: RolloutPod): 
 function describeRisk({ causes, pods }: RolloutState, risk: RolloutRisk): string {
   if (risk === 'too-few-voters') return formatRefusalRemedy('too-few-voters');
   const unable = pods.filter(({ canElect }) => canElect === false && risk === 'quorum-at-risk');
+  // The voter lists differ during every resize, and the remedy for that is this rollout.
+  const faults = causes.filter(
+    ({ code, severity }) => severity !== 'info' && code !== 'voter-lists-differ',
+  );
   const cause =
     causes.find(({ code }) => code === risk) ??
-    causes.find(
-      ({ severity, members }) =>
-        severity !== 'info' && unable.some(({ name }) => members.includes(name)),
-    );
+    faults.find(({ members }) => unable.some(({ name }) => members.includes(name)));
   if (cause !== undefined) return describeCause(cause);
   return risk === 'data-diverged'
     ? 'Two inspections have found different numbers of entries after the same transaction. Run quorum-probe explain data-diverged for the remedy.'

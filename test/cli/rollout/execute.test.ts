@@ -568,6 +568,15 @@ test('a new voter whose election port stays closed is refused before anything ch
   assert.match(message, /--accept-risk=quorum-at-risk/);
 });
 
+test("a refusal during a resize quotes the new voter's fault instead of the differing lists", async () => {
+  const cause = { ...SPLIT_BRAIN, members: ['zk-3'] };
+  const lists = { ...cause, code: 'voter-lists-differ', remedy: 'Run rollout.' } as const;
+  const own = { ...cause, code: 'hung', remedy: 'Take a thread dump.' } as const;
+  const pods = [...HEALTHY, { ...UPDATED, ...NO_ELECTION }];
+  assert.match((await simulate({ pods, set: { causes: [lists, own] } })).message, /thread dump/);
+  assert.match((await simulate({ pods, set: { causes: [lists] } })).message, /Run diagnose/);
+});
+
 test('a new pod does not delay a refusal that cannot end by itself', async () => {
   const set = { ...RESIZED.set, splitBrain: SPLIT_BRAIN };
   const { code, elapsedMs } = await simulate({ ...RESIZED, set });
