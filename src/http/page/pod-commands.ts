@@ -3,6 +3,7 @@ import type { EnsembleMember } from '../../model/ensemble.ts';
 import { stripDomain } from '../../model/member-names.ts';
 import type { Report } from '../../model/report.ts';
 import { isLoopback } from '../../model/socket.ts';
+import { formatNamespaceFlag } from '../../util/pure/shell.ts';
 import { renderCopyableCommand } from './components.ts';
 import { type Markup, markup } from './markup.ts';
 
@@ -43,12 +44,8 @@ export function fillInPodName(remedy: string, report: Report): string {
     ? remedy
     : remedy.replaceAll(
         'kubectl exec POD ',
-        `kubectl exec ${formatNamespaceFlag(inferPodNamespace(report))}${pod} `,
+        `kubectl exec${formatNamespaceFlag(inferPodNamespace(report))} ${pod} `,
       );
-}
-
-function formatNamespaceFlag(namespace: string | null): string {
-  return namespace === null ? '' : `-n ${namespace} `;
 }
 
 /**
@@ -71,7 +68,7 @@ export function renderMemberPageAccess(
     const pod = parsePodName(reportedPod ?? '') ?? parsePodName(name);
     if (pod === null) return [];
 
-    const command = `kubectl port-forward ${formatNamespaceFlag(parseNamespace(name))}pod/${pod} :${port}`;
+    const command = `kubectl port-forward${formatNamespaceFlag(parseNamespace(name))} pod/${pod} :${port}`;
     return [markup`<p class="command">${renderCopyableCommand(command)}</p>`];
   });
 }
