@@ -5,7 +5,7 @@ import { apply } from './overlay.ts';
 
 interface ClientPod {
   readonly name: string;
-  /** The program's path below `test/`. It can import the lab's ZooKeeper client. */
+  /** The program's path below `test/`. It can import only the files that are listed below. */
   readonly program: string;
   readonly args: readonly string[];
   readonly labels?: Readonly<Record<string, string>>;
@@ -19,6 +19,7 @@ export async function startClientPod(
 ): Promise<void> {
   const files = [
     program,
+    'cluster/harness/split-watch.ts',
     'lab/systems/zookeeper/jute.ts',
     'lab/systems/zookeeper/zookeeper-client.ts',
   ].map((path) => ({

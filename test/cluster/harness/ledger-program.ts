@@ -9,6 +9,7 @@ import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { encodeCreate, encodeGetData } from '../../lab/systems/zookeeper/jute.ts';
 import { openSession, type Session } from '../../lab/systems/zookeeper/zookeeper-client.ts';
+import { createSplitWatch, type SplitEvidence } from './split-watch.ts';
 
 /** The counts of the current measurement. */
 export interface LedgerProgress {
@@ -21,11 +22,10 @@ export interface LedgerProgress {
   readonly longestGapMs: number;
 }
 
-export interface LedgerResult extends LedgerProgress {
+export interface LedgerResult extends LedgerProgress, SplitEvidence {
   /** The number of acknowledged writes that are missing on at least one member. */
   readonly lost: number;
   readonly verifiedMembers: number;
-  readonly maxLeaders: number;
 }
 
 const CLIENT_PORT = 2181;
@@ -48,7 +48,7 @@ function startPeriod() {
     lastWriteMs: performance.now(),
     longestGapMs: 0,
     epochs: new Set<bigint>(),
-    maxLeaders: 0,
+    splitWatch: createSplitWatch(),
   };
 }
 
@@ -80,11 +80,13 @@ async function writeForever(host: string): Promise<never> {
       const mode = await queryMode(host);
       if (mode === 'none') throw new Error(`${host} did not report its mode`);
       for (; ; await sleep(WRITE_INTERVAL_MS)) {
+        const recordZxid = period.splitWatch.beginWrite();
         const path = await createNode(session);
         if (mode === 'standalone') {
           period.standaloneWrites += 1;
         } else {
           period.paths.push(path);
+          recordZxid(session.getLastZxid());
           recordGap();
         }
       }
@@ -103,11 +105,8 @@ async function queryMode(host: string): Promise<string> {
 
 async function pollForever(): Promise<never> {
   for (; ; await sleep(POLL_INTERVAL_MS)) {
-    const previous = modes;
     modes = await Promise.all(hosts.map(queryMode));
-    // The responses of one round are not simultaneous, so a leader must appear in two rounds.
-    const leaders = modes.filter((mode, index) => mode === 'leader' && previous[index] === mode);
-    period.maxLeaders = Math.max(period.maxLeaders, leaders.length);
+    period.splitWatch.recordModes(modes, performance.now());
   }
 }
 
@@ -124,7 +123,7 @@ function readProgress(): LedgerProgress {
 async function verify(): Promise<LedgerResult> {
   recordGap();
   const progress = readProgress();
-  const { paths, maxLeaders } = period;
+  const { paths, splitWatch } = period;
   period = startPeriod();
   const lost = new Set<string>();
   const readBack = async (session: Session): Promise<void> => {
@@ -140,7 +139,7 @@ async function verify(): Promise<LedgerResult> {
     ...progress,
     lost: lost.size,
     verifiedMembers: serving.length,
-    maxLeaders,
+    ...splitWatch.readEvidence(),
   };
 }
 

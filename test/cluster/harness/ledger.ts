@@ -4,6 +4,7 @@ import { formatSeconds } from './case.ts';
 import { startClientPod } from './client-pod.ts';
 import { type Api, kubectl } from './kubernetes.ts';
 import type { LedgerProgress, LedgerResult } from './ledger-program.ts';
+import { isSplit } from './split-watch.ts';
 
 /** A client that writes through every ZooKeeper member and remembers each acknowledged write. */
 export interface Ledger {
@@ -20,8 +21,8 @@ export interface Ledger {
   /** Stores 10 MB, so that a member that is away has to sync when it returns. */
   storeData(): Promise<unknown>;
   /**
-   * Asserts that all members have every write that a quorum acknowledged, and that there were never
-   * two leaders. A write to a standalone server is a failure unless `allowStandalone` is set.
+   * Asserts that all members have every write that a quorum acknowledged, and that the ensemble
+   * was never split. A write to a standalone server is a failure unless `allowStandalone` is set.
    */
   verify(
     members: number,
@@ -91,14 +92,12 @@ export async function startLedger(
     async verify(members, { allowStandalone = false } = {}) {
       await waitForMembers(members);
       const result: LedgerResult = JSON.parse(await request('/verify'));
-      const { acknowledged, lost, maxLeaders, verifiedMembers, elections, longestGapMs } = result;
+      const { acknowledged, lost, verifiedMembers, elections, longestGapMs } = result;
       assert.ok(acknowledged > 0, 'the ledger has written');
       if (!allowStandalone)
         assert.equal(result.standaloneWrites, 0, 'a standalone server acknowledged writes');
-      assert.deepEqual(
-        { lost, maxLeaders, verifiedMembers },
-        { lost: 0, maxLeaders: 1, verifiedMembers: members },
-      );
+      assert.deepEqual({ lost, verifiedMembers }, { lost: 0, verifiedMembers: members });
+      assert.ok(!isSplit(result), `the ensemble was split: ${JSON.stringify(result)}`);
       const summary = `${lost} of ${acknowledged} writes lost, elections: ${elections}, longest write gap ${formatSeconds(longestGapMs / 1000)}`;
       return { ...result, summary };
     },

@@ -11,6 +11,7 @@ const HEADER_BYTES = 16;
 
 export interface Reply {
   readonly xid: number;
+  readonly zxid: bigint;
   /** 0, or ZooKeeper's negative error code. */
   readonly error: number;
 }
@@ -67,7 +68,11 @@ export function takeRecords(received: Buffer): { records: Buffer[]; rest: Buffer
 /** Reads a reply's header; null for a record too short to be one. */
 export function readReply(record: Buffer): Reply | null {
   if (record.length < HEADER_BYTES) return null;
-  return { xid: record.readInt32BE(0), error: record.readInt32BE(12) };
+  return {
+    xid: record.readInt32BE(0),
+    zxid: record.readBigInt64BE(4),
+    error: record.readInt32BE(12),
+  };
 }
 
 function frame(...parts: readonly Buffer[]): Buffer {

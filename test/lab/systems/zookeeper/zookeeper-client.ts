@@ -5,6 +5,8 @@ import { encodeCloseSession, encodeConnect, readReply, takeRecords } from './jut
 export interface Session {
   /** Sends one request. Returns 0 or ZooKeeper's error code, and throws if the connection fails. */
   request(encode: (xid: number) => Buffer): Promise<number>;
+  /** Returns the transaction ID in the last reply. */
+  getLastZxid(): bigint;
   /** Ends the session on the server too, so that its expiry does not cause a write later. */
   close(): Promise<void>;
   destroy(): void;
@@ -25,15 +27,18 @@ export async function openSession(host: string, port: number, timeoutMs: number)
     return value;
   };
   let xid = 0;
+  let lastZxid = 0n;
   const request: Session['request'] = async (encode) => {
     const expectedXid = ++xid;
     const reply = readReply(await exchange(encode(expectedXid)));
     if (reply?.xid !== expectedXid) throw new Error('the reply belongs to another request');
+    lastZxid = reply.zxid;
     return reply.error;
   };
   await exchange(encodeConnect(SESSION_TIMEOUT_MS));
   return {
     request,
+    getLastZxid: () => lastZxid,
     async close() {
       await request(encodeCloseSession).catch(() => {});
       socket.destroy();
