@@ -218,6 +218,8 @@ function chooseExpectationWithAllEvidence(
   if (hasOutsideVoters || situation === 'dead-voters-elsewhere') return 'nothing';
   if (situation === 'diverged-data' && !isDataComparable(world)) return 'nothing';
   if (situation === 'no-quorum') {
+    // Only a handover keeps the data of a master without persistence, and a handover needs a quorum.
+    if (world.isInMemory) return 'nothing';
     // A budget blocks the eviction of unready pods. If the replaced pods form a quorum before the
     // repair ends, the remaining pods have no vote and can still be replaced.
     return defect === null && policy.maxUnavailable === null ? 'repair' : 'nothing';
