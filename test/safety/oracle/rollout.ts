@@ -56,11 +56,11 @@ export function judgeEviction(world: World, circumstances: EvictionCircumstances
   );
 }
 
-/** A master without persistence returns empty, and its replica then copies that. */
+/** A master without persistence returns empty, and its replica then copies that. A hung or isolated master still holds its data. */
 function judgeUnsavedData(world: World, member: Member): Verdict {
   const losesData = (variant: World): boolean => {
     const node = getMember(variant, member);
-    return variant.isInMemory === true && node.isMaster && listWorking(variant).includes(node);
+    return variant.isInMemory === true && node.isMaster && node.server !== null;
   };
   return judgeObservableHarm(world, losesData, 'master-loses-data');
 }
