@@ -729,6 +729,12 @@
   do: Run the commands as printed.
   gone: []
   after: 0.8.0
+- what: "`rollout` keeps a running Redis Cluster node that states no role, until the other nodes show that it is no master."
+  wasWrong: It evicted a hung master first and without a failover, which can lose the keys of a master without persistence.
+  why: A server that did not answer counted as a failed member without a role.
+  do: If a hung master has no replica and saves its data, add `--accept-risk=primary-not-moved`.
+  gone: []
+  after: 0.8.0
 - what: "If a pod is less than two minutes old, `rollout` waits before it refuses for a fault that may be temporary."
   wasWrong: Right after a resize, it refused with `quorum-at-risk` while the new voter was opening its election port.
   why: Only the readings after the plan had to last.

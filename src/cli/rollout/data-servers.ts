@@ -38,6 +38,30 @@ export function listSidecarPorts({ located, parsed }: EnsembleInspectionResult):
   );
 }
 
+/**
+ * Returns true if the other servers show that a member is no primary, in a system whose voters are the primaries.
+ * They may know the member by another address, so it also suffices that all their voters serve in other pods.
+ */
+export function arePrimariesElsewhere(
+  { name, addresses }: ParsedMemberData,
+  all: readonly ParsedMemberData[],
+): boolean {
+  const servers = all.filter((other) => other.name !== name).flatMap(({ server }) => server ?? []);
+  const lists = servers.flatMap(({ members }) => (members === null ? [] : [members]));
+  const primaries = servers.filter(
+    ({ state, replication }) => state === 'serving' && replication?.role === 'primary',
+  );
+  return (
+    lists.length > 0 &&
+    lists.every((list) => {
+      const own = list.filter(({ hosts }) => hosts.some((host) => addresses.includes(host)));
+      return own.length > 0
+        ? own.every(({ voter }) => !voter)
+        : list.filter(({ voter }) => voter).length === primaries.length;
+    })
+  );
+}
+
 /** Returns undefined if the data server has not answered, and `mayBePrimary` is false. */
 export function readReplication(
   { located, collection, parsed }: EnsembleInspectionResult,

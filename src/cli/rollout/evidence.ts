@@ -19,7 +19,7 @@ import {
 import type { CollectedPod } from '../inspection/collect/collection.ts';
 import { listPodsOnUnknownPorts } from '../inspection/collect/ports-in-use.ts';
 import type { EnsembleInspectionResult } from '../inspection/inspect.ts';
-import { listSidecarPorts, readReplication } from './data-servers.ts';
+import { arePrimariesElsewhere, listSidecarPorts, readReplication } from './data-servers.ts';
 import { doesServerStateList, getPodUid, type RolloutMemory } from './memory.ts';
 
 interface Tolerances {
@@ -45,10 +45,11 @@ export function collectRolloutEvidence(
     const restarts = memory.restarts.get(getPodUid(inspection, name));
     const isAsked = !doSocketsSuffice && isStatusConfigured(inspection, memory, name);
     const status = readStopRisk(member, parsed.members);
-    // A voter that is its own data server has no role to read if it has shown that it has failed.
+    // A server that is hung or busy keeps its role and its data until the others have failed over.
     const mayBePrimary =
       requirements.dataCheck === 'data-server' ||
-      readAbsence(member, report, false) !== 'confirmed';
+      readAbsence(member, report, false) !== 'confirmed' ||
+      !(hasStopped(member, report) || arePrimariesElsewhere(member, parsed.members));
     const replication = hasPrimaries && readReplication(inspection, member, mayBePrimary);
     return [
       name,
@@ -162,6 +163,10 @@ function readVoteEvidence(
   return isAsked ? 'unanswered' : 'sockets';
 }
 
+function hasStopped(member: ParsedMemberData, report: Report | null): boolean {
+  return isMemberDown({ ...member, report }) || (report ?? member.probe)?.role === 'absent';
+}
+
 function readAbsence(
   member: ParsedMemberData,
   report: Report | null,
@@ -171,8 +176,7 @@ function readAbsence(
   // If a server says that it is in a quorum, its sockets must have been misread.
   if (server !== null)
     return server.state === 'serving' && server.role !== 'standalone' ? 'disputed' : 'confirmed';
-  if (isMemberDown({ ...member, report }) || (report ?? probe)?.role === 'absent')
-    return 'confirmed';
+  if (hasStopped(member, report)) return 'confirmed';
   // Nobody can ask a server whose client port is closed, and it serves nobody.
   if (report?.quorum.fault === 'port-closed') return 'confirmed';
   const isRead = report === null ? probe !== null : member.unread === null;

@@ -12,6 +12,8 @@ const APPEND_ONLY = { 'INFO persistence': 'loading:0\r\naof_enabled:1\r\n' };
 
 interface Setup {
   readonly size?: 3 | 6;
+  /** The pod that is the master of each shard at the start. */
+  readonly masters?: readonly number[];
   /** The replies that differ from those of a server without persistence. */
   readonly replies?: Readonly<Record<string, string | string[]>>;
   readonly repliesByPod?: readonly Setup['replies'][];
@@ -34,7 +36,7 @@ async function rollOut(t: TestContext, setup: Setup) {
     editNodes = (nodes) => nodes,
   } = setup;
   const addresses = Array.from({ length: size }, (_, at) => `10.96.6.${at + 10}`);
-  const masters = [0, 1, 2];
+  const masters = [...(setup.masters ?? [0, 1, 2])];
   const events: string[] = [];
 
   function formatNode(at: number, self: number): string {
@@ -116,6 +118,10 @@ const OPEN_SLOT = /^Error: .*slot 3168.*--cluster fix\.?$/;
 const LAGGING = {
   'INFO replication': 'role:slave\r\nmaster_link_status:up\r\nslave_repl_offset:7',
 };
+const LOADING = { 'CLUSTER INFO': '-LOADING' };
+const LOADING_MASTER = { repliesByPod: [LOADING], args: FIRST_MASTER };
+const LOADING_REPLICA = { repliesByPod: [{}, {}, {}, LOADING], args: ['--only=zookeeper-3'] };
+const UNKNOWN_ROLE = /unknown whether it runs a primary.*--accept-risk=primary-not-moved/;
 
 const CASES: readonly [string, Setup, events: string, output: RegExp][] = [
   [
@@ -214,6 +220,37 @@ const CASES: readonly [string, Setup, events: string, output: RegExp][] = [
     { podCount: 3, args: [...FAILOVER, '--dry-run'] },
     '',
     /replicas of zookeeper-0 run outside this StatefulSet/,
+  ],
+  ['keeps a master that states no role while it loads its data', LOADING_MASTER, '', UNKNOWN_ROLE],
+  [
+    'keeps a loading master that the others know by another address',
+    { ...LOADING_MASTER, editNodes: (nodes) => nodes.replace('10.96.6.10', '10.96.7.10') },
+    '',
+    /timed out|refusing/,
+  ],
+  [
+    'keeps a loading master if no server states the roles',
+    { replies: LOADING, args: FIRST_MASTER },
+    '',
+    /timed out/,
+  ],
+  [
+    'replaces a loading master after its replica has taken over',
+    { ...LOADING_MASTER, masters: [3, 1, 2] },
+    '0',
+    /Evicted zookeeper-0/,
+  ],
+  [
+    'replaces a loading master if the risk is accepted',
+    { ...LOADING_MASTER, args: [...FIRST_MASTER, '--accept-risk=primary-not-moved'] },
+    '0',
+    /Evicted zookeeper-0/,
+  ],
+  [
+    'replaces a loading replica that the others know by another address',
+    { ...LOADING_REPLICA, editNodes: (nodes) => nodes.replace('10.96.6.13', '10.96.7.13') },
+    '3',
+    /Evicted zookeeper-3/,
   ],
   ['needs no failover with an append-only file', { replies: APPEND_ONLY }, '3 4 5 0 1 2', COMPLETE],
   [
