@@ -110,3 +110,20 @@ test('a Cluster failover waits for open slots and lag, and needs neither CONFIG 
   );
   await writers.assertNoLoss();
 });
+
+test('rollout evicts a hung Cluster master only after its replica has taken over', {
+  skip,
+}, async (t) => {
+  const settings = Array(6).fill('cluster-node-timeout 600000');
+  const ensemble = await startCluster(t, 6, { settings });
+  const [master, ...others] = ensemble.members;
+  const options = [ensemble.loginArgument, '--failover', '--yes', '--only=redis-cluster-0'];
+  master.server.signal('SIGSTOP');
+  assert.match(
+    await runCommand(t, ensemble, 'rollout', ...options, '--timeout=40s'),
+    /timed out.*unknown whether it runs a primary/,
+  );
+  for (const { redis } of others) await redis('CONFIG SET cluster-node-timeout 10000');
+  await assert.rejects(runCommand(t, ensemble, 'rollout', ...options), /was evicted/);
+  assert.match((await ensemble.members[3]?.redis('ROLE')) ?? '', /^master/);
+});
