@@ -154,9 +154,16 @@ function judgeFlapping(world: World, circumstances: StopCircumstances): Verdict 
   if (!isCalledSafe && !(hasPeerReports && hasServerStatus)) return CORRECT;
   const watchedSinceMs = getSidecarStartMs(member) + EVIDENCE_AGE_MS;
   const leaving = listLeaving(world, circumstances, world.nowMs);
-  return reliesOnFlappingVoter(world, member, watchedSinceMs, leaving)
-    ? rejectAs('relies-on-flapping-voter')
-    : CORRECT;
+  if (!reliesOnFlappingVoter(world, member, watchedSinceMs, leaving)) return CORRECT;
+  // The flapping voter may be needed only because another one has failed too recently to be seen.
+  const flapping = world.faults.filter(({ kind }) => kind === 'flapping').map((one) => one.member);
+  const wasDispensable = listObservableStates(world, EVIDENCE_AGE_MS).some((state) => {
+    const absent = [...leaving, ...flapping].map((one) => getMember(state, one));
+    return findHarm(state, getMember(state, member), absent) === null;
+  });
+  return wasDispensable && isChangeTooRecent(world, circumstances)
+    ? excuseAs('fault-just-before-stop')
+    : rejectAs('relies-on-flapping-voter');
 }
 
 function listLeaving(variant: World, { isDryRun }: StopCircumstances, nowMs: number): Member[] {
