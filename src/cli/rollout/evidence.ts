@@ -1,6 +1,6 @@
 /** Converts an inspection of the pods to the evidence from which the stop facts are built. */
 import { getStopRequirements } from '../../collectors/server/stop-requirements.ts';
-import { MESH_DETECTION_PORTS } from '../../links/mesh.ts';
+import { isMeshProxyPort, MESH_DETECTION_PORTS } from '../../links/mesh.ts';
 import type { Report } from '../../model/report.ts';
 import { isReadable } from '../../model/server-status.ts';
 import { getTestedPort } from '../../model/test-connection.ts';
@@ -201,8 +201,11 @@ export function listFailedMembersOnUnknownPorts(inspection: EnsembleInspectionRe
     );
   });
   if (suspects.length === 0) return [];
-  return listPodsOnUnknownPorts(collection.pods, profile, [
-    ...listSidecarPorts(inspection),
-    ...MESH_DETECTION_PORTS,
-  ]).filter((name) => suspects.some((member) => member.name === name));
+  const sidecarPorts = [...listSidecarPorts(inspection), ...MESH_DETECTION_PORTS];
+  // Outside a mesh, a server may itself use one of the ports to which proxies redirect.
+  const isIgnored = (port: number): boolean =>
+    sidecarPorts.includes(port) || (hasMesh(inspection) && isMeshProxyPort(port));
+  return listPodsOnUnknownPorts(collection.pods, profile, isIgnored).filter((name) =>
+    suspects.some((member) => member.name === name),
+  );
 }

@@ -113,17 +113,17 @@ export function addPorts(profile: Profile, differences: readonly PortDifference[
 /**
  * Lists the pods that connect to each other on ports that the profile does not know. Those
  * connections may be a working quorum. A single pod has no peers, so a listener on such a port is
- * enough. `ignored` holds the ports of the sidecars.
+ * enough. `isIgnored` selects the ports of the sidecars.
  */
 export function listPodsOnUnknownPorts(
   pods: readonly CollectedPod[],
   profile: Profile,
-  ignored: readonly number[],
+  isIgnored: (port: number) => boolean,
 ): string[] {
-  const known = new Set([...ignored, ...profile.ports.flatMap(({ ports }) => ports)]);
+  const known = new Set(profile.ports.flatMap(({ ports }) => ports));
   const listening = pods.map(({ reads }) => listListeningPorts(reads[1]));
   const unknown = [...new Set(listening.flatMap((ports) => [...ports]))].filter(
-    (port) => !known.has(port),
+    (port) => !known.has(port) && !isIgnored(port),
   );
   if (pods.length === 1 && unknown.length > 0) return pods.map(({ facts }) => facts.name);
   const dialed = pods.map(({ facts, reads }) =>
