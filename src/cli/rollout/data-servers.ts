@@ -39,8 +39,8 @@ export function listSidecarPorts({ located, parsed }: EnsembleInspectionResult):
 }
 
 /**
- * Returns true if the other servers show that a member is no primary, in a system whose voters are the primaries.
- * They may know the member by another address, so it also suffices that all their voters serve in other pods.
+ * Returns true if the other servers show that a member is not a primary. Only primaries vote in these systems.
+ * If a server's list lacks the member's address, the other pods must run as many primaries as that list has voters.
  */
 export function arePrimariesElsewhere(
   { name, addresses }: ParsedMemberData,

@@ -45,7 +45,7 @@ export function collectRolloutEvidence(
     const restarts = memory.restarts.get(getPodUid(inspection, name));
     const isAsked = !doSocketsSuffice && isStatusConfigured(inspection, memory, name);
     const status = readStopRisk(member, parsed.members);
-    // A server that is hung or busy keeps its role and its data until the others have failed over.
+    // A hung primary cannot report its role, but it remains the primary until a replica takes over.
     const mayBePrimary =
       requirements.dataCheck === 'data-server' ||
       readAbsence(member, report, false) !== 'confirmed' ||
@@ -202,7 +202,7 @@ export function listFailedMembersOnUnknownPorts(inspection: EnsembleInspectionRe
   });
   if (suspects.length === 0) return [];
   const sidecarPorts = [...listSidecarPorts(inspection), ...MESH_DETECTION_PORTS];
-  // Outside a mesh, a server may itself use one of the ports to which proxies redirect.
+  // A port such as 15001 belongs to the proxy only in a service mesh. Otherwise the server may use it.
   const isIgnored = (port: number): boolean =>
     sidecarPorts.includes(port) || (hasMesh(inspection) && isMeshProxyPort(port));
   return listPodsOnUnknownPorts(collection.pods, profile, isIgnored).filter((name) =>

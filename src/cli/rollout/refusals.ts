@@ -86,7 +86,7 @@ export function explainElectionRisk(state: RolloutState, { name }: RolloutPod): 
 function describeRisk({ causes, pods }: RolloutState, risk: RolloutRisk): string {
   if (risk === 'too-few-voters') return formatRefusalRemedy('too-few-voters');
   const unable = pods.filter(({ canElect }) => canElect === false && risk === 'quorum-at-risk');
-  // The voter lists differ during every resize, and the remedy for that is this rollout.
+  // Skip `voter-lists-differ`: it is normal during a resize, and its remedy says to run `rollout`.
   const faults = causes.filter(
     ({ code, severity }) => severity !== 'info' && code !== 'voter-lists-differ',
   );
