@@ -1,11 +1,15 @@
 /** Collects the sidecar's evidence about the ensemble, and decides from it whether the server may stop. */
 import { getStopRequirements } from '../../collectors/server/stop-requirements.ts';
 import { MAX_READING_AGE_MS } from '../../model/data-readings.ts';
+import type { EnsembleView } from '../../model/ensemble.ts';
 import type { QueryResults } from '../../model/evidence.ts';
 import { getQuorumPort, type Profile } from '../../model/profile.ts';
 import type { Report } from '../../model/report.ts';
 import type { StopCheck } from '../../model/stop-checks.ts';
-import { computeClusterQuorumState } from '../../quorum/ensemble/quorum-model.ts';
+import {
+  computeClusterQuorumState,
+  type EnsembleFacts,
+} from '../../quorum/ensemble/quorum-model.ts';
 import { buildEnsembleView } from '../../quorum/ensemble/view.ts';
 import { type DataPresence, detectClientData } from '../../quorum/stop/client-data.ts';
 import {
@@ -106,9 +110,22 @@ export function createStopDecider(dependencies: StopDeciderDependencies): StopDe
     const responding = responses.filter(({ kind }) => kind === 'answered').length;
     // The peers may have had a quorum while this sidecar could not reach them.
     if (showsQuorum(report) || responding > respondingPeers) quorumSeenMs = clock();
+    else if (report.inQuorum === false && mayStillVote(report)) quorumSeenMs = clock();
     respondingPeers = responding;
     listStopping(report.stopping?.state === 'held');
   });
+
+  function describeEnsemble(own: Report): { view: EnsembleView; reported: EnsembleFacts } {
+    const answers = asked().peers?.answer.answers ?? null;
+    const view = buildEnsembleView({ own, answers, profile, observers: dependencies.observers() });
+    return { view, reported: computeClusterQuorumState(view, profile.quorum) };
+  }
+
+  /** A server that is reported as out may still work for its peers, for example if it only ignores status requests. */
+  function mayStillVote(own: Report): boolean {
+    const { members } = describeEnsemble(own).reported;
+    return members.some(({ name, vote }) => name === own.member.name && vote !== 'none');
+  }
 
   /** Explains why the sidecar has not observed the ensemble well enough yet, or returns null. */
   function describeMissingEvidence(): string | null {
@@ -129,9 +146,7 @@ export function createStopDecider(dependencies: StopDeciderDependencies): StopDe
   function decide(rounds: number | null): StopDecision {
     const own = dependencies.report();
     const outForMs = measureTimeOutOfQuorum(own, dependencies.wallClock());
-    const answers = asked().peers?.answer.answers ?? null;
-    const view = buildEnsembleView({ own, answers, profile, observers: dependencies.observers() });
-    const reported = computeClusterQuorumState(view, profile.quorum);
+    const { view, reported } = describeEnsemble(own);
     return decideIfServerMayStop({
       reported,
       evidence: collectStopEvidence({ view, reported, own, profile, hasMembersFile }, asked(), {

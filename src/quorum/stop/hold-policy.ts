@@ -46,7 +46,7 @@ export interface StopDecisionInput {
    * reports, because some servers remove failed voters from their list.
    */
   readonly configuredSize: number | null;
-  /** How long the member has been out without seeing a quorum, or null if it is not known to be out. */
+  /** How long the member has had no vote and seen no quorum, or null if it is not known to be out. */
   readonly outForMs: number | null;
   /** True if this sidecar has seen its member in a quorum. */
   readonly wasInQuorum: boolean;
