@@ -227,3 +227,28 @@ test('the stops of all other members excuse a release only if the StatefulSet is
   assert.deepEqual(approve(world, member), { kind: 'release', release: 'statefulset-deleted' });
   assert.deepEqual(approve(world, member, { isCalledSafe: true }), TOO_FEW_VOTERS);
 });
+
+test('a stop may rely on a flapping voter only if the failure of another voter is not visible yet', () => {
+  const { world, member, second, third } = createEnsemble(/^zookeeper with 5 voters, Parallel/);
+  function waitForRejoin(): void {
+    const deadlineMs = world.nowMs + 300_000;
+    while (second.server?.joinedMs !== world.nowMs) {
+      assert.ok(world.nowMs < deadlineMs, 'the flapping voter has not rejoined');
+      passSeconds(world, 1);
+    }
+  }
+  injectFault(world, 'flapping', second, 20);
+  waitForRejoin();
+  assert.deepEqual(approve(world, member), CORRECT);
+  applyFault(world, {
+    kind: 'hang',
+    member: third,
+    peer: null,
+    atMs: world.nowMs,
+    durationMs: Infinity,
+  });
+  assert.deepEqual(approve(world, member), RECENT_FAULT);
+  passSeconds(world, 20);
+  waitForRejoin();
+  assert.deepEqual(approve(world, member), rejectAs('relies-on-flapping-voter'));
+});
