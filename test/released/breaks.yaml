@@ -735,6 +735,12 @@
   do: If a hung master has no replica and saves its data, add `--accept-risk=primary-not-moved`.
   gone: []
   after: 0.8.0
+- what: "The hold waits longer for a server that ignores status requests and has only just lost its peers."
+  wasWrong: It let a working Cassandra node go four seconds after its last peer had stopped.
+  why: The time out of the quorum included the time in which the server may have worked for its peers.
+  do: Expect the hook's full minute.
+  gone: []
+  after: 0.8.0
 - what: "If a pod is less than two minutes old, `rollout` waits before it refuses for a fault that may be temporary."
   wasWrong: Right after a resize, it refused with `quorum-at-risk` while the new voter was opening its election port.
   why: Only the readings after the plan had to last.
