@@ -735,10 +735,10 @@
   do: If a hung master has no replica and saves its data, add `--accept-risk=primary-not-moved`.
   gone: []
   after: 0.8.0
-- what: "The hold waits longer for a server that ignores status requests and has only just lost its peers."
-  wasWrong: It let a working Cassandra node go four seconds after its last peer had stopped.
-  why: The time out of the quorum included the time in which the server may have worked for its peers.
-  do: Expect the hook's full minute.
+- what: "The hold waits longer for a server that ignores status requests and has only just lost its peers. In ZooKeeper, the others wait while such a server is connected and the data cannot be compared."
+  wasWrong: It let a working Cassandra node go four seconds after its last peer had stopped, and a ZooKeeper voter while the silent server had diverged data.
+  why: Such a server counted as failed, although it may work for its peers.
+  do: Repair that server first.
   gone: []
   after: 0.8.0
 - what: "If a pod is less than two minutes old, `rollout` waits before it refuses for a fault that may be temporary."

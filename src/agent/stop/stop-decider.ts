@@ -2,7 +2,7 @@
 import { getStopRequirements } from '../../collectors/server/stop-requirements.ts';
 import { MAX_READING_AGE_MS } from '../../model/data-readings.ts';
 import type { EnsembleView } from '../../model/ensemble.ts';
-import type { QueryResults } from '../../model/evidence.ts';
+import type { MemberReport, QueryResults } from '../../model/evidence.ts';
 import { getQuorumPort, type Profile } from '../../model/profile.ts';
 import type { Report } from '../../model/report.ts';
 import type { StopCheck } from '../../model/stop-checks.ts';
@@ -105,7 +105,7 @@ export function createStopDecider(dependencies: StopDeciderDependencies): StopDe
     const responses = [...(asked().peers?.answer.answers.values() ?? [])];
     if (wasPeerUnanswered) peerUnansweredMs = clock();
     wasPeerUnanswered = responses.some(
-      (one) => one.kind === 'answered' && one.report.evidence === 'unanswered',
+      (one) => one.kind === 'answered' && isStatusUnread(one.report),
     );
     const responding = responses.filter(({ kind }) => kind === 'answered').length;
     // The peers may have had a quorum while this sidecar could not reach them.
@@ -194,6 +194,13 @@ export function createStopDecider(dependencies: StopDeciderDependencies): StopDe
         }
       : decision;
   };
+}
+
+/** A server that keeps ignoring status requests counts as hung, but it may still vote and be elected. */
+function isStatusUnread({ evidence, fault, role }: MemberReport): boolean {
+  return (
+    evidence === 'unanswered' || (fault === 'hung' && (role === 'leader' || role === 'learner'))
+  );
 }
 
 function hasFailed({ name, kind }: StopCheck): boolean {
