@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { listStatusPorts, type Profile, type StatusQuery } from '../../model/profile.ts';
-import { createServerStatus } from '../../model/server-status.ts';
+import { createServerStatus, isReadable } from '../../model/server-status.ts';
 import { SERVER_REQUEST_LIMITS } from '../bounded.ts';
 import type { HttpClientConfig } from '../client-connection.ts';
 import type { ServerResponse, ServerStatusAdapter } from './adapter.ts';
@@ -111,7 +111,12 @@ export async function queryServerOnce(
     let response = await adapter.query(fullTarget);
     for (let count = 0; response.isProvisional && count < REPETITIONS.maxCount; count += 1) {
       await delay(REPETITIONS.intervalMs);
-      response = await adapter.query(fullTarget);
+      const next = await adapter.query(fullTarget);
+      // The failure alone would look like a missing login, with which `rollout` relies on connections.
+      // The provisional status shows that the server can be read, and names what is still unconfirmed.
+      const isRejected = !isReadable(next.status) && next.status.state !== 'unresponsive';
+      if (isRejected && isReadable(response.status)) break;
+      response = next;
     }
     return response;
   } finally {
