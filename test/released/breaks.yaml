@@ -741,6 +741,12 @@
   do: Repair that server first.
   gone: []
   after: 0.8.0
+- what: "After a ZooKeeper has begun to serve, its stop waits up to 10 s for the comparison of its data."
+  wasWrong: The stop was called safe seconds before the sidecar saw that the data had diverged.
+  why: The missing first readings looked like constant writes, which forbid the comparison.
+  do: If a dry run is held, repeat it.
+  gone: []
+  after: 0.8.0
 - what: "If a pod is less than two minutes old, `rollout` waits before it refuses for a fault that may be temporary."
   wasWrong: Right after a resize, it refused with `quorum-at-risk` while the new voter was opening its election port.
   why: Only the readings after the plan had to last.

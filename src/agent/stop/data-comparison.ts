@@ -18,7 +18,7 @@ export interface ComparisonHistory {
   readonly wasDiverged: boolean;
   /** True if a peer has recently begun to list a voter, and may still be comparing that voter's data. */
   readonly hasNewVoter?: boolean;
-  /** True if the local server's status was unreadable until moments ago, so that its readings are new. */
+  /** True if the local server was unreadable or not serving until moments ago, so that its readings are new. */
   readonly hasStatusReturned?: boolean;
   /** True if a peer's sidecar cannot read its server's status, or could not until moments ago. */
   readonly isPeerStatusUnread?: boolean;

@@ -80,8 +80,8 @@ export function createStopDecider(dependencies: StopDeciderDependencies): StopDe
   let wasInQuorum = false;
   let respondingPeers = 0;
   let divergedMs = Number.NEGATIVE_INFINITY;
-  let unansweredMs = Number.NEGATIVE_INFINITY;
-  let wasUnanswered = false;
+  let statusReturnedMs = Number.NEGATIVE_INFINITY;
+  let lackedStatus = false;
   let peerUnansweredMs = Number.NEGATIVE_INFINITY;
   let wasPeerUnanswered = false;
   const requirements = getStopRequirements(profile);
@@ -97,8 +97,10 @@ export function createStopDecider(dependencies: StopDeciderDependencies): StopDe
   }
   dependencies.onReport((report) => {
     if (clientData !== 'present') updateClientData();
-    if (wasUnanswered) unansweredMs = clock();
-    wasUnanswered = report.quorum.evidence === 'unanswered';
+    if (lackedStatus) statusReturnedMs = clock();
+    // A server that does not serve states nothing about its data.
+    lackedStatus =
+      report.quorum.evidence === 'unanswered' || asked().server?.status.state === 'not-serving';
     noteFirstScan(report);
     wasInQuorum ||= report.inQuorum === true;
     if (report.quorum.dataDiverged === true) divergedMs = clock();
@@ -156,7 +158,7 @@ export function createStopDecider(dependencies: StopDeciderDependencies): StopDe
         // The memory must expire, because constant writes can prevent every later comparison.
         wasDiverged: clock() - divergedMs < MAX_READING_AGE_MS,
         hasNewVoter: hasNewVoter(),
-        hasStatusReturned: !wasUnanswered && clock() - unansweredMs < COMPARISON_MS,
+        hasStatusReturned: !lackedStatus && clock() - statusReturnedMs < COMPARISON_MS,
         isPeerStatusUnread: wasPeerUnanswered || clock() - peerUnansweredMs < SETTLE_MS,
         openElectionPorts: electionCheck?.readResults() ?? null,
         canTestMesh: electionCheck?.canTestMesh() ?? false,
