@@ -8,6 +8,8 @@ import { printHeading, printInstructions, printReport, printText } from './termi
 
 const POLL_MS = 250;
 const READING_MS = 15_000;
+/** The start depends on the machine's speed, so a short `--timeout` does not apply to it. */
+const MIN_START_TIMEOUT_MS = 60_000;
 
 /** The sidecar did not report the state that the scenario created. */
 export class DetectionError extends Error {}
@@ -25,13 +27,17 @@ export function createPlayer(
   agent: Agent,
   options: DemoOptions,
 ): Player {
+  const startTimeoutMs = Math.max(options.timeoutMs, MIN_START_TIMEOUT_MS);
   let selected = options.scenario;
   let interruption = new AbortController();
   let isStopped = false;
   let hasPrintedUrl = false;
 
-  async function waitForReport(condition: (report: Report) => boolean): Promise<Report> {
-    const deadlineMs = performance.now() + options.timeoutMs;
+  async function waitForReport(
+    condition: (report: Report) => boolean,
+    timeoutMs = options.timeoutMs,
+  ): Promise<Report> {
+    const deadlineMs = performance.now() + timeoutMs;
     let report: Report | null = null;
     while (performance.now() < deadlineMs) {
       await sleep(POLL_MS, undefined, { signal: interruption.signal });
@@ -40,7 +46,7 @@ export function createPlayer(
     }
     if (report !== null) printReport(report);
     throw new DetectionError(
-      `the sidecar did not report the expected state within ${options.timeoutMs / 1_000} s`,
+      `the sidecar did not report the expected state within ${timeoutMs / 1_000} s`,
     );
   }
 
@@ -65,7 +71,7 @@ export function createPlayer(
   /** Prints the URL only after the sidecar has responded, so that it works as soon as it is shown. */
   async function printUrlOnce(): Promise<void> {
     if (hasPrintedUrl) return;
-    await waitForReport(() => true);
+    await waitForReport(() => true, startTimeoutMs);
     printInstructions(agent.url, ensemble.watched.name);
     hasPrintedUrl = true;
   }
@@ -73,7 +79,7 @@ export function createPlayer(
   async function playSelected(): Promise<void> {
     await printUrlOnce();
     await ensemble.standIn.repair();
-    await waitForReport(isHealthy);
+    await waitForReport(isHealthy, startTimeoutMs);
     for (const scenario of selected === null ? SCENARIOS : [selected]) {
       printHeading(scenario);
       await scenario.play(context);
