@@ -771,3 +771,9 @@
   do: Correct the quoted line of the script.
   gone: []
   after: 0.8.0
+- what: "`rollout` waits if a Cassandra node answers its first status request and then stops answering."
+  wasWrong: It could evict a node while another one was down.
+  why: The later failure looked like a missing login, with which the command relies on connections.
+  do: Restore the node's CQL port.
+  gone: []
+  after: 0.8.0

@@ -49,8 +49,11 @@ export function rememberInspection(
   inspection: EnsembleInspectionResult,
   nowMs: number,
 ): RolloutMemory {
-  const { parsed, facts, data } = inspection;
-  const answering = parsed.members.filter(({ server }) => isReadable(server ?? undefined));
+  const { collection, parsed, facts, data } = inspection;
+  const answering = [
+    ...parsed.members.filter(({ server }) => isReadable(server ?? undefined)),
+    ...collection.pods.filter(({ statusGap }) => statusGap?.hadAnswered).map((pod) => pod.facts),
+  ];
   const reporting = parsed.members.filter(({ probe }) => probe !== null);
   return {
     answeringPods: new Set([

@@ -14,6 +14,8 @@ export interface ServerResponse {
   readonly srvr: SrvrResponse | null;
   /** True if the status rests on a comparison of readings, and needs another one to be complete. */
   readonly isProvisional?: boolean;
+  /** True if this response replaces a provisional status that was readable. */
+  readonly hadAnswered?: boolean;
 }
 
 /** Queries a server's status in one protocol. An adapter can keep a connection and cached responses between queries. */

@@ -111,12 +111,8 @@ export async function queryServerOnce(
     let response = await adapter.query(fullTarget);
     for (let count = 0; response.isProvisional && count < REPETITIONS.maxCount; count += 1) {
       await delay(REPETITIONS.intervalMs);
-      const next = await adapter.query(fullTarget);
-      // The failure alone would look like a missing login, with which `rollout` relies on connections.
-      // The provisional status shows that the server can be read, and names what is still unconfirmed.
-      const isRejected = !isReadable(next.status) && next.status.state !== 'unresponsive';
-      if (isRejected && isReadable(response.status)) break;
-      response = next;
+      const hadAnswered = isReadable(response.status);
+      response = { ...(await adapter.query(fullTarget)), hadAnswered };
     }
     return response;
   } finally {

@@ -215,6 +215,8 @@ const statusGap = z.strictObject({
   isLoginRejected: z.literal(true).optional(),
   /** Present if the server does not listen on loopback, to which a port-forward connects. */
   isClosedOnLoopback: z.literal(true).optional(),
+  /** Present if the server answered an earlier request of the same inspection, so that no login is missing. */
+  hadAnswered: z.literal(true).optional(),
 });
 
 const pod = z.strictObject({

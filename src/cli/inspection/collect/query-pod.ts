@@ -186,7 +186,7 @@ async function queryServer(query: PodQuery): Promise<ServerResponses> {
       : { kind: 'failed', reason: result.error };
     return { srvr: null, server: null, statusGap };
   }
-  const { srvr, server } = result.response;
+  const { srvr, server, hadAnswered } = result.response;
   const { state, reason, replication } = server.status;
   const isRejected = state === 'unauthorized' || replication?.isDenied === true;
   const advice = adviseOnGivenLogin({ ...query.login, serverClient }, profile, isRejected);
@@ -201,7 +201,10 @@ async function queryServer(query: PodQuery): Promise<ServerResponses> {
   // fault may be in `kubectl port-forward`.
   const remedy = advice?.replace(/^[A-Z]/, (letter) => letter.toLowerCase()) ?? null;
   const hint = state === 'unauthorized' ? `; ${remedy ?? SET_LOGIN}` : '';
-  const gap = classifyStatusGap(server.status, serverClient, remedy);
+  const gap = {
+    ...classifyStatusGap(server.status, serverClient, remedy),
+    ...(hadAnswered && { hadAnswered }),
+  };
   // Any response shows that the port-forward has reached the server.
   const isUnanswered = state === 'unknown' && gap.kind !== 'failed' && gap.kind !== 'unavailable';
   const address = isUnanswered
@@ -269,5 +272,6 @@ async function pollServer(
   const { status, consecutive, stalledMs } = history;
   const isCommitting =
     status.commits !== null && status.commits.position !== first.status.commits?.position;
-  return { srvr: first.srvr, server: { status, consecutive, stalledMs, isCommitting } };
+  const { srvr, hadAnswered } = first;
+  return { srvr, hadAnswered, server: { status, consecutive, stalledMs, isCommitting } };
 }
