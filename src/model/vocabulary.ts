@@ -17,6 +17,11 @@ export const MEMBER_ROLES = [
 ] as const;
 export type MemberRole = (typeof MEMBER_ROLES)[number];
 
+/** A server has these roles only while it is connected to a quorum, even if it serves no clients. */
+export function isLeaderOrLearner(role: string): boolean {
+  return role === 'leader' || role === 'learner';
+}
+
 /** Formats a role for display. Reports use `learner` for both followers and observers. */
 export function formatRole(role: string): string {
   return role === 'learner' ? 'follower' : role;

@@ -2,7 +2,7 @@ import type { QueryResults } from '../../model/evidence.ts';
 import type { Report } from '../../model/report.ts';
 import { MEMORY_MS, SETTLE_MS } from '../../quorum/stop/stop-facts.ts';
 
-interface TrackerDependencies {
+export interface TrackerDependencies {
   readonly onReport: (listener: (report: Report) => void) => unknown;
   readonly asked: () => QueryResults;
   /** A monotonic clock in milliseconds. */

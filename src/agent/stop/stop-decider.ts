@@ -1,8 +1,7 @@
 /** Collects the sidecar's evidence about the ensemble, and decides from it whether the server may stop. */
 import { getStopRequirements } from '../../collectors/server/stop-requirements.ts';
-import { MAX_READING_AGE_MS } from '../../model/data-readings.ts';
 import type { EnsembleView } from '../../model/ensemble.ts';
-import type { MemberReport, QueryResults } from '../../model/evidence.ts';
+import type { QueryResults } from '../../model/evidence.ts';
 import { getQuorumPort, type Profile } from '../../model/profile.ts';
 import type { Report } from '../../model/report.ts';
 import type { StopCheck } from '../../model/stop-checks.ts';
@@ -25,13 +24,11 @@ import {
   trackVotersMissedByPeers,
 } from './rejoined-voters.ts';
 import { collectStopEvidence, haveVotersResponded } from './stop-evidence.ts';
+import { trackComparisonHistory, trackTimeWithoutVote } from './stop-history.ts';
 import { trackStoppingPeers } from './stopping-peers.ts';
 
 /** The peers are polled every second. Results of this age mean that the polling itself fails. */
 const MAX_PEER_RESULTS_AGE_MS = 2 * SETTLE_MS;
-
-/** A comparison of the data needs two equal readings from each server, and a poll of the peers. */
-const COMPARISON_MS = 2 * SETTLE_MS;
 
 export interface StopDeciderDependencies {
   readonly report: () => Report;
@@ -71,19 +68,14 @@ export function createStopDecider(dependencies: StopDeciderDependencies): StopDe
   const listRejoined = trackRejoinedVoters(dependencies);
   const listMissedByPeers = trackVotersMissedByPeers(dependencies);
   const hasNewVoter = trackNewVoters(dependencies);
+  const readComparisonHistory = trackComparisonHistory(dependencies);
+  const measureTimeWithoutVoteMs = trackTimeWithoutVote(dependencies, mayStillVote);
   const listStopping = trackStoppingPeers(dependencies);
   let firstReportMs: number | null = null;
   const noteFirstScan = ({ scan }: Report): void => {
     if (scan.at !== null || scan.error !== null) firstReportMs ??= clock();
   };
-  let quorumSeenMs = clock();
   let wasInQuorum = false;
-  let respondingPeers = 0;
-  let divergedMs = Number.NEGATIVE_INFINITY;
-  let statusReturnedMs = Number.NEGATIVE_INFINITY;
-  let lackedStatus = false;
-  let peerUnansweredMs = Number.NEGATIVE_INFINITY;
-  let wasPeerUnanswered = false;
   const requirements = getStopRequirements(profile);
   let clientData: DataPresence = 'unknown';
   function updateClientData(): DataPresence {
@@ -97,23 +89,8 @@ export function createStopDecider(dependencies: StopDeciderDependencies): StopDe
   }
   dependencies.onReport((report) => {
     if (clientData !== 'present') updateClientData();
-    if (lackedStatus) statusReturnedMs = clock();
-    // A server that does not serve states nothing about its data.
-    lackedStatus =
-      report.quorum.evidence === 'unanswered' || asked().server?.status.state === 'not-serving';
     noteFirstScan(report);
     wasInQuorum ||= report.inQuorum === true;
-    if (report.quorum.dataDiverged === true) divergedMs = clock();
-    const responses = [...(asked().peers?.answer.answers.values() ?? [])];
-    if (wasPeerUnanswered) peerUnansweredMs = clock();
-    wasPeerUnanswered = responses.some(
-      (one) => one.kind === 'answered' && isStatusUnread(one.report),
-    );
-    const responding = responses.filter(({ kind }) => kind === 'answered').length;
-    // The peers may have had a quorum while this sidecar could not reach them.
-    if (showsQuorum(report) || responding > respondingPeers) quorumSeenMs = clock();
-    else if (report.inQuorum === false && mayStillVote(report)) quorumSeenMs = clock();
-    respondingPeers = responding;
     listStopping(report.stopping?.state === 'held');
   });
 
@@ -155,18 +132,15 @@ export function createStopDecider(dependencies: StopDeciderDependencies): StopDe
         clientData: updateClientData(),
         rejoined: listRejoined(),
         missedByPeers: listMissedByPeers(),
-        // The memory must expire, because constant writes can prevent every later comparison.
-        wasDiverged: clock() - divergedMs < MAX_READING_AGE_MS,
         hasNewVoter: hasNewVoter(),
-        hasStatusReturned: !lackedStatus && clock() - statusReturnedMs < COMPARISON_MS,
-        isPeerStatusUnread: wasPeerUnanswered || clock() - peerUnansweredMs < SETTLE_MS,
+        ...readComparisonHistory(),
         openElectionPorts: electionCheck?.readResults() ?? null,
         canTestMesh: electionCheck?.canTestMesh() ?? false,
         isProxyConfigurationRecent: clock() - (asked().envoy?.atMs ?? clock()) <= SETTLE_MS,
       }),
       name: own.member.name,
       configuredSize: own.quorum.configuredSize ?? null,
-      outForMs: outForMs && Math.min(outForMs, clock() - quorumSeenMs),
+      outForMs: outForMs && Math.min(outForMs, measureTimeWithoutVoteMs()),
       wasInQuorum,
       stopping: listStopping(rounds !== null || own.stopping?.state === 'held'),
       rounds: queries.peers ? rounds : null,
@@ -198,13 +172,6 @@ export function createStopDecider(dependencies: StopDeciderDependencies): StopDe
   };
 }
 
-/** A server that keeps ignoring status requests counts as hung, but it may still vote and be elected. */
-function isStatusUnread({ evidence, fault, role }: MemberReport): boolean {
-  return (
-    evidence === 'unanswered' || (fault === 'hung' && (role === 'leader' || role === 'learner'))
-  );
-}
-
 function hasFailed({ name, kind }: StopCheck): boolean {
   return kind === 'failed' && name !== 'election' && name !== 'mesh';
 }
@@ -226,9 +193,4 @@ function measureTimeOutOfQuorum(
 ): number | null {
   if (inQuorum !== false || state !== 'out' || since === null) return null;
   return Math.max(0, now.getTime() - Date.parse(since));
-}
-
-/** Returns true if a quorum exists, even if the local member serves no clients. */
-function showsQuorum({ role, ensemble }: Report): boolean {
-  return role === 'leader' || role === 'learner' || ensemble.spare !== null;
 }

@@ -3,7 +3,7 @@ import type { MemberReport } from '../../model/evidence.ts';
 import { createMemberReport, type SharedQuorumFields } from '../../model/member-report.ts';
 import { getElectionPort } from '../../model/profile.ts';
 import { isReadable } from '../../model/server-status.ts';
-import type { VoteEvidence } from '../../model/vocabulary.ts';
+import { isLeaderOrLearner, type VoteEvidence } from '../../model/vocabulary.ts';
 import { listVoterWeights } from '../../model/vote-weights.ts';
 import { getConditionAge, type TrackedConditionKey } from '../conditions.ts';
 import type { QuorumEvaluationInput } from '../input.ts';
@@ -203,7 +203,7 @@ export function describeLocalVote(
     failover,
   } = server?.status ?? {};
   const hasServerList = input.voterSource === 'server' || settings.hasMembersFile === true;
-  const hasJoined = role === 'leader' || role === 'learner';
+  const hasJoined = isLeaderOrLearner(role);
   const isAtRisk =
     (hasJoined && isElectionPortClosed(input)) || listLostPrimaries(input).length > 0;
   return {

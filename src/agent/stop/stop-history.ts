@@ -1,0 +1,69 @@
+/** Remembers what earlier reports have shown about the servers' data and the local server's vote. */
+import { MAX_READING_AGE_MS } from '../../model/data-readings.ts';
+import type { MemberReport, QueryResults } from '../../model/evidence.ts';
+import type { Report } from '../../model/report.ts';
+import { isLeaderOrLearner } from '../../model/vocabulary.ts';
+import { SETTLE_MS } from '../../quorum/stop/stop-facts.ts';
+import type { ComparisonHistory } from './data-comparison.ts';
+import type { TrackerDependencies } from './rejoined-voters.ts';
+
+/** A comparison of the data needs two equal readings from each server, and a poll of the peers. */
+const COMPARISON_MS = 2 * SETTLE_MS;
+
+/** Returns a function that lists the recent reasons to distrust a comparison of the data. */
+export function trackComparisonHistory({
+  onReport,
+  clock,
+  asked,
+}: TrackerDependencies): () => ComparisonHistory {
+  let divergedMs = Number.NEGATIVE_INFINITY;
+  let statusReturnedMs = Number.NEGATIVE_INFINITY;
+  let lackedStatus = false;
+  let peerUnansweredMs = Number.NEGATIVE_INFINITY;
+  let wasPeerUnanswered = false;
+  onReport(({ quorum }) => {
+    if (quorum.dataDiverged === true) divergedMs = clock();
+    if (lackedStatus) statusReturnedMs = clock();
+    // A server that does not serve states nothing about its data.
+    lackedStatus =
+      quorum.evidence === 'unanswered' || asked().server?.status.state === 'not-serving';
+    if (wasPeerUnanswered) peerUnansweredMs = clock();
+    wasPeerUnanswered = listPeerReports(asked()).some(isStatusUnread);
+  });
+  return () => ({
+    // The memory must expire, because constant writes can prevent every later comparison.
+    wasDiverged: clock() - divergedMs < MAX_READING_AGE_MS,
+    hasStatusReturned: !lackedStatus && clock() - statusReturnedMs < COMPARISON_MS,
+    isPeerStatusUnread: wasPeerUnanswered || clock() - peerUnansweredMs < SETTLE_MS,
+  });
+}
+
+/** Returns a function that gives the milliseconds since a quorum could last have relied on the local server. */
+export function trackTimeWithoutVote(
+  { onReport, clock, asked }: TrackerDependencies,
+  mayStillVote: (report: Report) => boolean,
+): () => number {
+  let possibleVoteMs = clock();
+  let respondingPeers = 0;
+  onReport((report) => {
+    const responding = listPeerReports(asked()).length;
+    const showsQuorum = isLeaderOrLearner(report.role) || report.ensemble.spare !== null;
+    // The peers may have had a quorum while this sidecar could not reach them.
+    const hasPeerReturned = responding > respondingPeers;
+    if (showsQuorum || hasPeerReturned || (report.inQuorum === false && mayStillVote(report)))
+      possibleVoteMs = clock();
+    respondingPeers = responding;
+  });
+  return () => clock() - possibleVoteMs;
+}
+
+function listPeerReports({ peers }: QueryResults): MemberReport[] {
+  return [...(peers?.answer.answers.values() ?? [])].flatMap((response) =>
+    response.kind === 'answered' ? [response.report] : [],
+  );
+}
+
+/** A server that keeps ignoring status requests counts as hung, but it may still vote and be elected. */
+function isStatusUnread({ evidence, fault, role }: MemberReport): boolean {
+  return evidence === 'unanswered' || (fault === 'hung' && isLeaderOrLearner(role));
+}
