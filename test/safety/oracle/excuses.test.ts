@@ -59,8 +59,14 @@ function approve(world: World, member: Member, changes: Partial<StopCircumstance
   });
 }
 
-function evict(world: World, member: Member, rivalEviction: Eviction | null = null): Verdict {
+function evict(
+  world: World,
+  member: Member,
+  rivalEviction: Eviction | null = null,
+  statusRequestMs = world.nowMs,
+): Verdict {
   return judgeEviction(world, {
+    statusRequestMs,
     commandStartMs: 0,
     hasPortTest: false,
     member,
@@ -168,6 +174,22 @@ test('a missing status excuses a dead node of another rack only if the stop is n
   const blind = { hasServerStatus: false };
   assert.deepEqual(approve(world, member, blind), excuseAs('racks-without-status'));
   assert.deepEqual(approve(world, member, { ...blind, isCalledSafe: true }), violation);
+});
+
+test('a login that has begun to work excuses an eviction only until the next request, and for at most 16 s', () => {
+  const { world, member, rest } = createEnsemble(/^cassandra with 3 voters, 1 voters outside/);
+  const [outside] = rest;
+  assert.ok(outside);
+  injectFault(world, 'crash', outside, 40);
+  const untilMs = world.nowMs;
+  const memberIds = world.members.map(({ id }) => id);
+  world.unreadable = { source: 'status', failure: 'rejected', memberIds, sinceMs: 0, untilMs };
+  const violation = rejectAs('another-member-is-out');
+  passSeconds(world, 15);
+  assert.deepEqual(evict(world, member, null, untilMs - 1_000), excuseAs('racks-without-status'));
+  assert.deepEqual(evict(world, member, null, untilMs), violation);
+  passSeconds(world, 1);
+  assert.deepEqual(evict(world, member, null, untilMs - 1_000), violation);
 });
 
 test("the end of a node's partition excuses only its own stop, and only for 3 s", () => {

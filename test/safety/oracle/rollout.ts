@@ -32,6 +32,8 @@ const EVIDENCE_AGE_MS = 8_000;
 export interface EvictionCircumstances {
   readonly member: Member;
   readonly commandStartMs: number;
+  /** When the command last tried to reach a server. The default is the time of the eviction. */
+  readonly statusRequestMs?: number;
   /** True if every pod has a sidecar that polls its peers and therefore tests their election ports. */
   readonly hasPortTest: boolean;
   /** True if the ensemble had no quorum before the first eviction for the current template. */
@@ -45,8 +47,13 @@ export interface EvictionCircumstances {
 }
 
 export function judgeEviction(world: World, circumstances: EvictionCircumstances): Verdict {
-  const { member, commandStartMs } = circumstances;
-  const lacksStatus = lacksStatusAccess(world, commandStartMs + EVIDENCE_AGE_MS);
+  const { member, commandStartMs, statusRequestMs = world.nowMs } = circumstances;
+  // Access that has returned since the last request is not visible yet. The bound allows for the late
+  // timers of a quiet history, and rejects a command that has stopped asking.
+  const requestMs = Math.max(statusRequestMs, world.nowMs - 2 * EVIDENCE_AGE_MS);
+  const lacksStatus = [world.nowMs, requestMs].some((nowMs) =>
+    lacksStatusAccess({ ...world, nowMs }, commandStartMs + EVIDENCE_AGE_MS),
+  );
   const isComparisonDue = !lacksStatus && isDataComparable(world);
   return selectWorst(
     judgeMembership(world, circumstances, lacksStatus),

@@ -111,6 +111,7 @@ export async function runRolloutScenario(
   const repairs = new Map<string, boolean>();
   let lastEvent = { count: 0, atMs: 0 };
   let lastOutageMs = Number.NEGATIVE_INFINITY;
+  const statusRequestsMs = new Map<Command, number>();
   let lastEviction: (Eviction & { readonly command: Command; readonly atMs: number }) | null = null;
 
   function advanceTo(nowMs: number): void {
@@ -160,6 +161,7 @@ export async function runRolloutScenario(
     const verdict = judgeEviction(world, {
       member,
       commandStartMs,
+      statusRequestMs: statusRequestsMs.get(command),
       hasPortTest: sidecars?.canTestElectionPorts() ?? false,
       isRepair,
       skipped,
@@ -200,6 +202,7 @@ export async function runRolloutScenario(
         await waitForKubectl();
         const member = findMemberWithPod(world, name);
         if (member === undefined || !hasPodStarted(world, member)) return 'the pod is not running';
+        if (port !== SIDECAR_PORT) statusRequestsMs.set(command, world.nowMs);
         const failure = findUnreadableEvidence(world, 'port-forward', member);
         if (failure !== null) return describePortForwardFailure(name, failure);
         if (hasFault(world, 'node-lost', member)) return KUBELET_TIMEOUT;
