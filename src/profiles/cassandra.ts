@@ -37,7 +37,7 @@ export const cassandra: Profile = {
     withoutQuorum:
       'The Cassandra nodes do not reach one another: queries that need more than one replica fail.',
     rolloutWithClientData:
-      'The rollout waits until every other node is up, but it does not check replication factors, hints or repairs. Each node must keep its volume.',
+      'The rollout waits until every other node is up, but it does not check replication factors, hints or repairs. Each node must keep its volume. Nodes in other StatefulSets are checked only if the status can be read.',
   },
   ownWord: null,
   status: { protocol: 'cassandra', port: 'client' },
