@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { collectStopEvidence } from '../../src/agent/stop/stop-evidence.ts';
 import { parsePeerReportResponse } from '../../src/collectors/peer-report.ts';
+import type { EnsembleView } from '../../src/model/ensemble.ts';
 import { NO_QUERY_RESULTS, type PeerResponse } from '../../src/model/evidence.ts';
 import { getQuorumPort, type Profile } from '../../src/model/profile.ts';
 import type { Report } from '../../src/model/report.ts';
@@ -97,7 +98,12 @@ function listSockets(
 /** Evaluates every member twice: first alone, and then with the first reports of its peers. */
 export function simulate(
   scenario: Scenario,
-): (index: number) => { report: Report; model: ClusterQuorumState; evidence: StopEvidence } {
+): (index: number) => {
+  report: Report;
+  model: ClusterQuorumState;
+  evidence: StopEvidence;
+  view: EnsembleView;
+} {
   const { profile = zookeeper, conditions, withoutProbe = [], listSizes = [] } = scenario;
   const addresses = conditions.map((_, index) => toAddress(index));
   const { diverged = [], atRisk = [], closedElectionPorts = [], losses = [] } = scenario;
@@ -170,6 +176,6 @@ export function simulate(
         openElectionPorts,
       },
     );
-    return { report, model, evidence };
+    return { report, model, evidence, view };
   };
 }

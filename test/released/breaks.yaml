@@ -777,3 +777,9 @@
   do: Restore the node's CQL port.
   gone: []
   after: 0.8.0
+- what: "The hold of a ZooKeeper waits while another working voter's sidecar sends unreadable reports."
+  wasWrong: It let a voter go although that other voter had diverged data.
+  why: The report was required only if the quorum needed the vote.
+  do: Give all sidecars the same password and TLS settings.
+  gone: []
+  after: 0.8.0

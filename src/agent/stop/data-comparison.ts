@@ -20,7 +20,7 @@ export interface ComparisonHistory {
   readonly hasNewVoter?: boolean;
   /** True if the local server was unreadable or not serving until moments ago, so that its readings are new. */
   readonly hasStatusReturned?: boolean;
-  /** True if a peer's sidecar cannot read its server's status, or could not until moments ago. */
+  /** True if a peer's status or report cannot be read, or if its status returned only moments ago. */
   readonly isPeerStatusUnread?: boolean;
 }
 

@@ -76,7 +76,10 @@ export function collectStopEvidence(
   return {
     requirements: getStopRequirements(profile),
     members: new Map([...listedByPeers, ...members]),
-    data: compareData(view, state.reported, asked.server?.data?.stable ?? [], observations),
+    data: compareData(view, state.reported, asked.server?.data?.stable ?? [], {
+      ...observations,
+      isPeerStatusUnread: observations.isPeerStatusUnread || hasUnreadableVoter(state, asked),
+    }),
     // A sidecar that has restarted does not know whether a failed primary ran in its own pod.
     clientData:
       clientData === 'absent' && asked.server?.status.failover?.activity ? 'unknown' : clientData,
@@ -216,6 +219,24 @@ function readVoteEvidence(
   // Otherwise the pod may be cut off, and the leader may not have noticed that yet.
   const doesPodRespond = kind === 'timeout' ? history.timeouts === 0 : kind === 'refused';
   return doesPodRespond ? 'unavailable' : 'none';
+}
+
+/**
+ * Returns true if a voter may work and has a sidecar whose report cannot be read. A voter without a sidecar
+ * does not count, because waiting cannot help. A mesh proxy answers for it with a reset or a server error.
+ */
+function hasUnreadableVoter({ reported, own }: CurrentState, { peers }: QueryResults): boolean {
+  if (!haveVotersResponded(peers)) return false;
+  return reported.members.some(({ name, isVoter, vote }) => {
+    const response = peers?.answer.answers.get(name);
+    if (!isVoter || vote === 'none' || response === undefined) return false;
+    const mayComeFromProxy =
+      own.mesh.kind !== 'none' &&
+      (response.kind === 'reset' || (response.kind === 'http-error' && response.status >= 500));
+    return (
+      !mayComeFromProxy && [...UNREADABLE_REPORTS, 'invalid'].some((kind) => kind === response.kind)
+    );
+  });
 }
 
 /** Returns true if the sidecar of any other voter responds or has responded. */
