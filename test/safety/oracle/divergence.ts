@@ -1,6 +1,7 @@
 /** Decides whether a stop risks spreading diverged data. */
 import { CORRECT, excuseAs, rejectAs, type Verdict } from '../verdict.ts';
 import {
+  findUnreadableEvidence,
   getVoterList,
   hasFault,
   isAnyEvidenceUnreadable,
@@ -48,6 +49,16 @@ function findDivergedPeer(world: World, member: Member): Member | undefined {
   return !isUnlisted && working.includes(diverged) && working.includes(member)
     ? diverged
     : undefined;
+}
+
+/** A mesh proxy closes the connections to a pod without a sidecar, so a sidecar that closes them looks absent. */
+export function doesDivergedPeerLackSidecar(world: World, member: Member): boolean {
+  const diverged = findDivergedPeer(world, member);
+  return (
+    world.hasMesh &&
+    diverged !== undefined &&
+    findUnreadableEvidence(world, 'reports', diverged) === 'closed'
+  );
 }
 
 /** The node counts are comparable only in an idle ensemble, and the digests only if `mntr` shows the result. */

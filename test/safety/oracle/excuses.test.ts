@@ -222,6 +222,24 @@ test('diverged data that nobody can compare excuses a safe answer only if the se
   assert.deepEqual(approve(world, second, { isCalledSafe: true }), CORRECT);
 });
 
+test('a sidecar that looks absent in a mesh excuses diverged data only if the stop is not called safe', () => {
+  const { world, member, second } = createEnsemble(/^(?!.*writes)zookeeper with 5 voters, a mesh/);
+  const unreadable = {
+    source: 'reports',
+    memberIds: [second.id],
+    sinceMs: 0,
+    untilMs: Infinity,
+  } as const;
+  world.unreadable = { ...unreadable, failure: 'closed' };
+  injectFault(world, 'diverged', second, 30);
+  const violation = rejectAs('diverged-data-spreads');
+  assert.deepEqual(approve(world, member), excuseAs('data-not-comparable'));
+  assert.deepEqual(approve(world, member, { isCalledSafe: true }), violation);
+  assert.deepEqual(approve({ ...world, hasMesh: false }, member), violation);
+  world.unreadable = { ...unreadable, failure: 'garbage' };
+  assert.deepEqual(approve(world, member), violation);
+});
+
 test('unreadable digests do not excuse the spread of diverged data', () => {
   const { world, member, second } = createEnsemble(
     /^zookeeper with 3 voters, Parallel.*writes.*hash$/,

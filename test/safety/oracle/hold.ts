@@ -19,6 +19,7 @@ import {
 } from '../world/model.ts';
 import { isSynced, listWorking } from '../world/reach.ts';
 import {
+  doesDivergedPeerLackSidecar,
   hasHadTimeToCompare,
   isDataComparable,
   isOnlyFaultOwnDivergence,
@@ -137,7 +138,11 @@ function listKnownGaps(world: World, circumstances: StopCircumstances): KnownGap
 function judgeDataOfStop(world: World, circumstances: StopCircumstances): Verdict {
   const { member, isCalledSafe, hasPeerReports, hasServerStatus, getSidecarStartMs } =
     circumstances;
-  const isPossible = hasPeerReports && hasServerStatus && isDataComparable(world);
+  const isPossible =
+    hasPeerReports &&
+    hasServerStatus &&
+    isDataComparable(world) &&
+    !doesDivergedPeerLackSidecar(world, member);
   const mustWait =
     getVoterList(world, member).voters.includes(member.id) ||
     hasHadTimeToCompare(world, member, getSidecarStartMs);
