@@ -741,7 +741,7 @@
   do: Repair that server first.
   gone: []
   after: 0.8.0
-- what: "After a ZooKeeper has begun to serve, its stop waits up to 10 s for the comparison of its data."
+- what: "After a ZooKeeper has begun to serve, every stop in its ensemble waits up to 10 s for the comparison of its data."
   wasWrong: The stop was called safe seconds before the sidecar saw that the data had diverged.
   why: The missing first readings looked like constant writes, which forbid the comparison.
   do: If a dry run is held, repeat it.

@@ -18,7 +18,7 @@ export interface ComparisonHistory {
   readonly wasDiverged: boolean;
   /** True if a peer has recently begun to list a voter, and may still be comparing that voter's data. */
   readonly hasNewVoter?: boolean;
-  /** True if the local server was unreadable or not serving until moments ago, so that its readings are new. */
+  /** True if a server was unreadable or not serving until moments ago, so that its readings are new. */
   readonly hasStatusReturned?: boolean;
   /** True if a peer's status or report cannot be read, or if its status returned only moments ago. */
   readonly isPeerStatusUnread?: boolean;

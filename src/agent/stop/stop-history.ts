@@ -1,6 +1,6 @@
 /** Remembers what earlier reports have shown about the servers' data and the local server's vote. */
 import { MAX_READING_AGE_MS } from '../../model/data-readings.ts';
-import type { MemberReport, QueryResults } from '../../model/evidence.ts';
+import type { MemberReport, PeerResponse, QueryResults } from '../../model/evidence.ts';
 import type { Report } from '../../model/report.ts';
 import { isLeaderOrLearner } from '../../model/vocabulary.ts';
 import { SETTLE_MS } from '../../quorum/stop/stop-facts.ts';
@@ -11,11 +11,9 @@ import type { TrackerDependencies } from './rejoined-voters.ts';
 const COMPARISON_MS = 2 * SETTLE_MS;
 
 /** Returns a function that lists the recent reasons to distrust a comparison of the data. */
-export function trackComparisonHistory({
-  onReport,
-  clock,
-  asked,
-}: TrackerDependencies): () => ComparisonHistory {
+export function trackComparisonHistory(dependencies: TrackerDependencies): () => ComparisonHistory {
+  const { onReport, clock, asked } = dependencies;
+  const hasPeerBegunToServe = trackServingPeers(dependencies);
   let divergedMs = Number.NEGATIVE_INFINITY;
   let statusReturnedMs = Number.NEGATIVE_INFINITY;
   let lackedStatus = false;
@@ -33,9 +31,31 @@ export function trackComparisonHistory({
   return () => ({
     // The memory must expire, because constant writes can prevent every later comparison.
     wasDiverged: clock() - divergedMs < MAX_READING_AGE_MS,
-    hasStatusReturned: !lackedStatus && clock() - statusReturnedMs < COMPARISON_MS,
+    hasStatusReturned:
+      !lackedStatus && (clock() - statusReturnedMs < COMPARISON_MS || hasPeerBegunToServe()),
     isPeerStatusUnread: wasPeerUnanswered || clock() - peerUnansweredMs < SETTLE_MS,
   });
+}
+
+/** Returns a function that tells whether a peer serves now, but has not done so for long enough to be compared. */
+function trackServingPeers({ onReport, clock, asked }: TrackerDependencies): () => boolean {
+  /** The time is null for a peer that does not serve, which therefore holds no stop. */
+  let servingSinceMs = new Map<string, number | null>();
+  function findStartMs(name: string, response: PeerResponse): number | null {
+    const previousMs = servingSinceMs.has(name)
+      ? (servingSinceMs.get(name) ?? null)
+      : Number.NEGATIVE_INFINITY;
+    // A lost response must not restart the wait, or packet loss would hold every stop.
+    if (response.kind !== 'answered') return previousMs;
+    const { inQuorum, evidence } = response.report;
+    return inQuorum === true && evidence === 'server' ? (previousMs ?? clock()) : null;
+  }
+  onReport(() => {
+    const responses = [...(asked().peers?.answer.answers ?? [])];
+    servingSinceMs = new Map(responses.map(([name, one]) => [name, findStartMs(name, one)]));
+  });
+  return () =>
+    [...servingSinceMs.values()].some((ms) => ms !== null && clock() - ms < COMPARISON_MS);
 }
 
 /** Returns a function that gives the milliseconds since a quorum could last have relied on the local server. */
