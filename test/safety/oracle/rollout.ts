@@ -33,7 +33,7 @@ export interface EvictionCircumstances {
   readonly member: Member;
   readonly commandStartMs: number;
   /** When the command last tried to reach a server. The default is the time of the eviction. */
-  readonly statusRequestMs?: number;
+  readonly statusRequestMs?: number | undefined;
   /** True if every pod has a sidecar that polls its peers and therefore tests their election ports. */
   readonly hasPortTest: boolean;
   /** True if the ensemble had no quorum before the first eviction for the current template. */
