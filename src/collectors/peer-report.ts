@@ -2,7 +2,12 @@
 
 import type { MemberReport, PeerResponse, PossiblyIncompleteList } from '../model/evidence.ts';
 import { LINK_STATES, MESH_KINDS } from '../model/link.ts';
-import { type SharedQuorumValues, selectSharedQuorumFields } from '../model/member-report.ts';
+import {
+  listVotersByState,
+  type ReportedVoter,
+  type SharedQuorumValues,
+  selectSharedQuorumFields,
+} from '../model/member-report.ts';
 import type { WatchedPrimary } from '../model/server-status.ts';
 import { CHECK_RESULTS } from '../model/stop-checks.ts';
 import {
@@ -20,6 +25,7 @@ import {
   type ServerFault,
   SHUTDOWN_REQUEST_STATES,
   VOTE_EVIDENCE,
+  VOTER_STATES,
 } from '../model/vocabulary.ts';
 import type { NamedVoterWeight } from '../model/vote-weights.ts';
 import { OUTAGE_REASONS } from '../problems/outage-reasons.ts';
@@ -101,10 +107,7 @@ export function readMemberReport(value: unknown): ReadMemberReport {
       votes: readCount(getField(value, 'quorum', 'votes')),
     },
     ...selectSharedQuorumFields(readSharedQuorumValues(value, schema)),
-    ...(voters.isWhole && {
-      voters: voters.entries.map(({ name }) => name),
-      availableVoters: voters.entries.flatMap(({ name, isAvailable }) => (isAvailable ? name : [])),
-    }),
+    ...(voters.isWhole && listVotersByState(voters.entries)),
     mesh: readEnum(getField(value, 'mesh', 'kind'), MESH_KINDS),
     links: readList(getField(value, 'links'), schema, readLink),
     peers: readList(getField(value, 'peers'), schema, readPeer),
@@ -195,11 +198,15 @@ function readList<Entry>(
   return { entries, isWhole };
 }
 
-function readVoter(value: unknown): { name: string; isAvailable: boolean } | null {
+function readVoter(value: unknown): ReportedVoter | null {
   const name = readText(getField(value, 'name'), MAX_NAME_LENGTH);
-  const isAvailable =
-    getField(value, 'state') === 'working' && getField(value, 'stopping') !== true;
-  return name === null ? null : { name, isAvailable };
+  if (name === null) return null;
+  return {
+    name,
+    state: readEnum(getField(value, 'state'), VOTER_STATES),
+    stopping: getField(value, 'stopping') === true,
+    unconfirmed: getField(value, 'unconfirmed') === true,
+  };
 }
 
 function readDataServer(value: unknown): MemberReport['dataServer'] | null {

@@ -67,6 +67,12 @@ export const ensembleReportSchema = z
           .literal(true)
           .optional()
           .describe("Present if another member's sidecar has announced that this voter will stop."),
+        unconfirmed: z
+          .literal(true)
+          .optional()
+          .describe(
+            "Present if only connections show that this voter works, although other voters' sidecars report.",
+          ),
       }),
     )
       .meta(ADDED_LATER)

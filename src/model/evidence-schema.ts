@@ -272,6 +272,8 @@ export const memberReportSchema = z.strictObject({
   voters: z.array(printableTextSchema).optional(),
   /** Those of `voters` that work and have not announced a stop. */
   availableVoters: z.array(printableTextSchema).optional(),
+  /** Those of `voters` that seem to work, but send no report to the peer. Absent if there are none. */
+  unconfirmedVoters: z.array(printableTextSchema).optional(),
   /** Absent if every voter has one vote. */
   weights: z.array(voterWeightSchema.extend({ name: printableTextSchema })).optional(),
   /** Present if the peer could not take part in the next election. */

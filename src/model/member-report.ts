@@ -1,4 +1,5 @@
 import type { MemberReport } from './evidence.ts';
+import type { VoterState } from './vocabulary.ts';
 
 /**
  * The optional fields of a report's `quorum` section that sidecars send to each other. A
@@ -62,5 +63,25 @@ export function createMemberReport(known: Partial<MemberReport>): MemberReport {
     links: { entries: [], isWhole: false },
     peers: { entries: [], isWhole: false },
     ...known,
+  };
+}
+
+export interface ReportedVoter {
+  readonly name: string;
+  readonly state: VoterState | null;
+  readonly stopping?: boolean | undefined;
+  readonly unconfirmed?: boolean | undefined;
+}
+
+export function listVotersByState(
+  voters: readonly ReportedVoter[],
+): Pick<MemberReport, 'voters' | 'availableVoters' | 'unconfirmedVoters'> {
+  const unconfirmedVoters = voters.flatMap(({ name, unconfirmed }) => (unconfirmed ? name : []));
+  return {
+    voters: voters.map(({ name }) => name),
+    availableVoters: voters.flatMap(({ name, state, stopping }) =>
+      state === 'working' && !stopping ? name : [],
+    ),
+    ...(unconfirmedVoters.length > 0 && { unconfirmedVoters }),
   };
 }

@@ -783,3 +783,9 @@
   do: Give all sidecars the same password and TLS settings.
   gone: []
   after: 0.8.0
+- what: "During a resize, the hold counts a new voter only if its sidecar answers the peers that list it."
+  wasWrong: It relied on a new voter that was still syncing.
+  why: A peer passed on what it had inferred from the leader's connections.
+  do: Open port 4888 between the old and the new pods.
+  gone: []
+  after: 0.8.0

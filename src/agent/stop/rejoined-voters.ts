@@ -49,8 +49,12 @@ export function trackVotersMissedByPeers({
   const listRecent = () => [...missedAtMs].filter(([, atMs]) => clock() - atMs <= SETTLE_MS);
   onReport(() => {
     const missed = [...(asked().peers?.answer.answers.values() ?? [])].flatMap((response) => {
-      const { voters, availableVoters } = response.kind === 'answered' ? response.report : {};
-      return (voters ?? []).filter((name) => !availableVoters?.includes(name));
+      const { voters, availableVoters, unconfirmedVoters } =
+        response.kind === 'answered' ? response.report : {};
+      // A connection does not show whether the voter is still syncing.
+      return (voters ?? []).filter(
+        (name) => !availableVoters?.includes(name) || unconfirmedVoters?.includes(name),
+      );
     });
     missedAtMs = new Map([...listRecent(), ...missed.map((name) => [name, clock()] as const)]);
   });

@@ -6,7 +6,7 @@ import {
   type TrackedConditionKey,
 } from '../conditions.ts';
 import { MIN_SHARDS } from '../local/assumed-voters.ts';
-import { getVoterState, isMemberReportingQuorum } from './member-facts.ts';
+import { getVoterState, hasPeerReports, isMemberReportingQuorum } from './member-facts.ts';
 import { findPersistentNetworkPartition, type PartialPartition } from './partition.ts';
 import { type ClusterHealthProblem, listEnsembleProblems } from './problems.ts';
 import { type ClusterQuorumState, computeClusterQuorumState } from './quorum-model.ts';
@@ -66,6 +66,9 @@ export function summarizeEnsembleHealth(
         name: member.name,
         state: getVoterState(member),
         ...(view.reports.get(member.name)?.stopping && { stopping: true }),
+        ...(member.serving &&
+          hasPeerReports(view) &&
+          !view.reports.has(member.name) && { unconfirmed: true }),
       })),
     troubles: relevant.slice(0, MAX_PROBLEMS).map((problem) => {
       const durationMs =

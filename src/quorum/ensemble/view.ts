@@ -9,7 +9,11 @@ import type {
 } from '../../model/ensemble.ts';
 import type { MemberReport, PeerInMemberReport, PeerResponse } from '../../model/evidence.ts';
 import { compareNames } from '../../model/member-names.ts';
-import { createMemberReport, selectSharedQuorumFields } from '../../model/member-report.ts';
+import {
+  createMemberReport,
+  listVotersByState,
+  selectSharedQuorumFields,
+} from '../../model/member-report.ts';
 import { isPeerPort, type PortSpec, type Profile, type QuorumRule } from '../../model/profile.ts';
 import type { PeerReport, Report } from '../../model/report.ts';
 import type { Address } from '../../model/socket.ts';
@@ -60,12 +64,7 @@ export function toMemberReport(report: LocalReport): MemberReport {
     stopping: report.stopping?.state ?? null,
     quorum: { size, votes },
     ...selectSharedQuorumFields(report.quorum),
-    ...(ensemble && {
-      voters: ensemble.voters.map(({ name }) => name),
-      availableVoters: ensemble.voters.flatMap(({ name, state, stopping }) =>
-        state === 'working' && !stopping ? name : [],
-      ),
-    }),
+    ...(ensemble && listVotersByState(ensemble.voters)),
     mesh: report.mesh.kind,
     links: { entries: links, isWhole: true },
     peers: { entries: peers, isWhole: true },
