@@ -789,3 +789,9 @@
   do: Open port 4888 between the old and the new pods.
   gone: []
   after: 0.8.0
+- what: "A sidecar that starts while its follower's connection to the leader is stalled holds a stop during the election."
+  wasWrong: Without `--ask peers`, it let the follower go although the election needed its vote.
+  why: The hold waited only if it had seen the member in a quorum.
+  do: Add `--ask peers` for a complete check.
+  gone: []
+  after: 0.8.0

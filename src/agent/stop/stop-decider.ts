@@ -90,7 +90,7 @@ export function createStopDecider(dependencies: StopDeciderDependencies): StopDe
   dependencies.onReport((report) => {
     if (clientData !== 'present') updateClientData();
     noteFirstScan(report);
-    wasInQuorum ||= report.inQuorum === true;
+    wasInQuorum ||= report.inQuorum === true || isLosingLeader(report);
     listStopping(report.stopping?.state === 'held');
   });
 
@@ -170,6 +170,11 @@ export function createStopDecider(dependencies: StopDeciderDependencies): StopDe
         }
       : decision;
   };
+}
+
+/** A sidecar that has started during a network partition sees the quorum only as a stalled connection. */
+function isLosingLeader({ role, links }: Report): boolean {
+  return role === 'learner' && links.some(({ state }) => state === 'stalled');
 }
 
 function hasFailed({ name, kind }: StopCheck): boolean {
