@@ -96,9 +96,7 @@ function listSockets(
 }
 
 /** Evaluates every member twice: first alone, and then with the first reports of its peers. */
-export function simulate(
-  scenario: Scenario,
-): (index: number) => {
+export function simulate(scenario: Scenario): (index: number) => {
   report: Report;
   model: ClusterQuorumState;
   evidence: StopEvidence;
