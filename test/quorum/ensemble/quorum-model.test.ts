@@ -31,7 +31,7 @@ const scenarios = fc.integer({ min: 2, max: 5 }).chain((size) => {
 test('a report never contradicts itself', () => {
   fc.assert(
     fc.property(scenarios, ({ isHub, self, ...scenario }) => {
-      const { report, model, evidence } = simulate({
+      const { report, model, evidence, view } = simulate({
         ...scenario,
         profile: isHub ? zookeeper : redisSentinel,
       })(self);
@@ -40,9 +40,11 @@ test('a report never contradicts itself', () => {
       assert.equal(ready, inQuorum);
       assert.equal(ensemble.voters[self]?.state === 'working', ready);
       assert.deepEqual(
-        ensemble.voters,
+        ensemble.voters.map(({ unconfirmed: _, ...voter }) => voter),
         model.members.map((one) => ({ name: one.name, state: getVoterState(one) })),
       );
+      for (const { name, state } of ensemble.voters.filter(({ unconfirmed }) => unconfirmed))
+        assert.deepEqual([state, view.reports.has(name)], ['working', false]);
       assert.ok((ensemble.inQuorum ?? 0) + failed.length <= scenario.conditions.length);
       assert.ok((ensemble.spare ?? 0) >= 0);
       if (ensemble.verdict === 'healthy') assert.ok(ready && failed.length === 0);
@@ -95,6 +97,16 @@ test('a syncing follower is not a vote in the report of any member', () => {
     );
   }
   assert.equal(simulate({ conditions: ['healthy', 'dead', 'not-serving'] })(0).report.ready, false);
+});
+
+test('only a connected voter without a report is unconfirmed', () => {
+  const listMarks = (third: 'healthy' | 'dead', withoutProbe: number[]) =>
+    simulate({ conditions: ['healthy', 'healthy', third], withoutProbe })(
+      0,
+    ).report.ensemble.voters.map(({ unconfirmed }) => unconfirmed === true);
+  assert.deepEqual(listMarks('healthy', [2]), [false, false, true]);
+  assert.deepEqual(listMarks('healthy', []), [false, false, false]);
+  assert.deepEqual(listMarks('dead', [2]), [false, false, false]);
 });
 
 test('followers that fail their own clients do not make a serving leader unready', () => {
