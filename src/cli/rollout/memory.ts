@@ -52,7 +52,7 @@ export function rememberInspection(
   const { collection, parsed, facts, data } = inspection;
   const answering = [
     ...parsed.members.filter(({ server }) => isReadable(server ?? undefined)),
-    ...collection.pods.filter(({ statusGap }) => statusGap?.hadAnswered).map((pod) => pod.facts),
+    ...collection.pods.filter(({ hadAnswered }) => hadAnswered).map((pod) => pod.facts),
   ];
   const reporting = parsed.members.filter(({ probe }) => probe !== null);
   return {

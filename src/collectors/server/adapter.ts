@@ -14,7 +14,7 @@ export interface ServerResponse {
   readonly srvr: SrvrResponse | null;
   /** True if the status rests on a comparison of readings, and needs another one to be complete. */
   readonly isProvisional?: boolean;
-  /** True if this response replaces a provisional status that was readable. */
+  /** True if the request was repeated, and the server had answered the previous one with its status. */
   readonly hadAnswered?: boolean;
 }
 

@@ -215,8 +215,6 @@ const statusGap = z.strictObject({
   isLoginRejected: z.literal(true).optional(),
   /** Present if the server does not listen on loopback, to which a port-forward connects. */
   isClosedOnLoopback: z.literal(true).optional(),
-  /** Present if the server answered an earlier request of the same inspection, so that no login is missing. */
-  hadAnswered: z.literal(true).optional(),
 });
 
 const pod = z.strictObject({
@@ -233,6 +231,8 @@ const pod = z.strictObject({
   divergenceLine: printableTextSchema.optional(),
   server: polledStatus.nullable().default(null),
   statusGap: statusGap.optional(),
+  /** Present if the server returned its status before a later request failed. The failure is then not a missing login. */
+  hadAnswered: z.literal(true).optional(),
   /** The answer of the pod's separate data server, if `server` is null. */
   dataServer: serverStatusSchema.shape.replication,
   /** The member list in the pod's environment, arguments or ConfigMaps. */

@@ -21,7 +21,10 @@ import {
 } from './query-sidecar.ts';
 import type { DataCollectionDependencies } from './read-pod.ts';
 
-type ServerResponses = Pick<CollectedPod, 'srvr' | 'server' | 'statusGap' | 'dataServer'>;
+type ServerResponses = Pick<
+  CollectedPod,
+  'srvr' | 'server' | 'statusGap' | 'hadAnswered' | 'dataServer'
+>;
 
 type PodResponses = ServerResponses &
   Pick<CollectedPod, 'envoy' | 'report' | 'sidecarFindings' | 'sidecarState'> & {
@@ -196,15 +199,12 @@ async function queryServer(query: PodQuery): Promise<ServerResponses> {
   // A server that repeatedly accepts the request and never answers is not serving. For example, a
   // member that belongs to another cluster has working peer connections but serves no client.
   if (state === 'unresponsive' && !isServerFaultUnconfirmed({ ...server, atMs: 0 }))
-    return { srvr, server };
+    return { srvr, server, ...(hadAnswered && { hadAnswered }) };
   // Report any other failed request as missing data rather than as a server failure, because the
   // fault may be in `kubectl port-forward`.
   const remedy = advice?.replace(/^[A-Z]/, (letter) => letter.toLowerCase()) ?? null;
   const hint = state === 'unauthorized' ? `; ${remedy ?? SET_LOGIN}` : '';
-  const gap = {
-    ...classifyStatusGap(server.status, serverClient, remedy),
-    ...(hadAnswered && { hadAnswered }),
-  };
+  const gap = classifyStatusGap(server.status, serverClient, remedy);
   // Any response shows that the port-forward has reached the server.
   const isUnanswered = state === 'unknown' && gap.kind !== 'failed' && gap.kind !== 'unavailable';
   const address = isUnanswered
@@ -218,6 +218,7 @@ async function queryServer(query: PodQuery): Promise<ServerResponses> {
     srvr,
     server: null,
     statusGap: unreachable ? { ...gap, reason: unreachable, isClosedOnLoopback: true } : gap,
+    ...(hadAnswered && { hadAnswered }),
     ...(replication && { dataServer: replication }),
   };
 }
