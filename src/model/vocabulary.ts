@@ -17,7 +17,7 @@ export const MEMBER_ROLES = [
 ] as const;
 export type MemberRole = (typeof MEMBER_ROLES)[number];
 
-/** A server has these roles only while it is connected to a quorum, even if it serves no clients. */
+/** A server with these roles has joined a quorum, although its connections may have stalled since. */
 export function isLeaderOrLearner(role: string): boolean {
   return role === 'leader' || role === 'learner';
 }

@@ -741,7 +741,7 @@
   do: Repair that server first.
   gone: []
   after: 0.8.0
-- what: "After a ZooKeeper has begun to serve, every stop in its ensemble waits up to 10 s for the comparison of its data."
+- what: "Each time a ZooKeeper begins to serve, every stop in its ensemble waits up to 10 s for the comparison of its data."
   wasWrong: The stop was called safe seconds before the sidecar saw that the data had diverged.
   why: The missing first readings looked like constant writes, which forbid the comparison.
   do: If a dry run is held, repeat it.
@@ -785,8 +785,8 @@
   after: 0.8.0
 - what: "During a resize, the hold counts a new voter only if its sidecar answers the peers that list it."
   wasWrong: It relied on a new voter that was still syncing.
-  why: A peer passed on what it had inferred from the leader's connections.
-  do: Open port 4888 between the old and the new pods.
+  why: A peer passed on what it had inferred from the leader's connections. It still does if it runs an earlier release or reaches no other sidecar.
+  do: Upgrade all sidecars before a resize, give the new pods a sidecar, and open port 4888 between the old and the new pods.
   gone: []
   after: 0.8.0
 - what: "A sidecar that starts while its follower's connection to the leader is stalled holds a stop during the election."

@@ -14,11 +14,11 @@ import { awaitDigestChecksOf, type DataAgreement } from '../../quorum/stop/stop-
 import { formatNameList } from '../../util/pure/lists.ts';
 
 export interface ComparisonHistory {
-  /** True if this sidecar has recently found that the members' data differs. */
+  /** True if this sidecar has recently found that the servers' entry counts or digests differ. */
   readonly wasDiverged: boolean;
   /** True if a peer has recently begun to list a voter, and may still be comparing that voter's data. */
   readonly hasNewVoter?: boolean;
-  /** True if a server was unreadable or not serving until moments ago, so that its readings are new. */
+  /** True if a server began to report its number of data entries too recently for a comparison. */
   readonly hasStatusReturned?: boolean;
   /** True if a peer's status or report cannot be read, or if its status returned only moments ago. */
   readonly isPeerStatusUnread?: boolean;

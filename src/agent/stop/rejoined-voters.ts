@@ -1,4 +1,4 @@
-import type { QueryResults } from '../../model/evidence.ts';
+import type { MemberReport, QueryResults } from '../../model/evidence.ts';
 import type { Report } from '../../model/report.ts';
 import { MEMORY_MS, SETTLE_MS } from '../../quorum/stop/stop-facts.ts';
 
@@ -48,14 +48,13 @@ export function trackVotersMissedByPeers({
   let missedAtMs = new Map<string, number>();
   const listRecent = () => [...missedAtMs].filter(([, atMs]) => clock() - atMs <= SETTLE_MS);
   onReport(() => {
-    const missed = [...(asked().peers?.answer.answers.values() ?? [])].flatMap((response) => {
-      const { voters, availableVoters, unconfirmedVoters } =
-        response.kind === 'answered' ? response.report : {};
-      // A connection does not show whether the voter is still syncing.
-      return (voters ?? []).filter(
-        (name) => !availableVoters?.includes(name) || unconfirmedVoters?.includes(name),
-      );
-    });
+    // A connection does not show whether the voter is still syncing.
+    const missed = listPeerReports(asked()).flatMap(
+      ({ voters = [], availableVoters, unconfirmedVoters }) =>
+        voters.filter(
+          (name) => !availableVoters?.includes(name) || unconfirmedVoters?.includes(name),
+        ),
+    );
     missedAtMs = new Map([...listRecent(), ...missed.map((name) => [name, clock()] as const)]);
   });
   return () => listRecent().map(([name]) => name);
@@ -75,20 +74,8 @@ function hasStoppedReporting({ peers }: QueryResults, name: string, nowMs: numbe
   );
 }
 
-/** A peer needs a few seconds to compare the data of a new voter, and to report a difference. */
-const COMPARISON_MS = 3 * SETTLE_MS;
-
-/** Returns a function that tells whether a peer has recently begun to list a voter. */
-export function trackNewVoters({ onReport, clock, asked }: TrackerDependencies): () => boolean {
-  const sizes = new Map<string, number>();
-  let addedAtMs = Number.NEGATIVE_INFINITY;
-  onReport(() => {
-    for (const [peer, response] of asked().peers?.answer.answers ?? []) {
-      if (response.kind !== 'answered') continue;
-      const { voters = [] } = response.report;
-      if (voters.length > (sizes.get(peer) ?? 0)) addedAtMs = clock();
-      sizes.set(peer, voters.length);
-    }
-  });
-  return () => clock() - addedAtMs < COMPARISON_MS;
+export function listPeerReports({ peers }: QueryResults): MemberReport[] {
+  return [...(peers?.answer.answers.values() ?? [])].flatMap((response) =>
+    response.kind === 'answered' ? [response.report] : [],
+  );
 }

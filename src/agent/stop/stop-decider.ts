@@ -18,11 +18,7 @@ import {
 } from '../../quorum/stop/hold-policy.ts';
 import { SETTLE_MS } from '../../quorum/stop/stop-facts.ts';
 import type { ElectionPortCheck } from './election-check.ts';
-import {
-  trackNewVoters,
-  trackRejoinedVoters,
-  trackVotersMissedByPeers,
-} from './rejoined-voters.ts';
+import { trackRejoinedVoters, trackVotersMissedByPeers } from './rejoined-voters.ts';
 import { collectStopEvidence, haveVotersResponded } from './stop-evidence.ts';
 import { trackComparisonHistory, trackTimeWithoutVote } from './stop-history.ts';
 import { trackStoppingPeers } from './stopping-peers.ts';
@@ -67,7 +63,6 @@ export function createStopDecider(dependencies: StopDeciderDependencies): StopDe
   const { asked, clock, queries, profile, hasMembersFile, electionCheck } = dependencies;
   const listRejoined = trackRejoinedVoters(dependencies);
   const listMissedByPeers = trackVotersMissedByPeers(dependencies);
-  const hasNewVoter = trackNewVoters(dependencies);
   const readComparisonHistory = trackComparisonHistory(dependencies);
   const measureTimeWithoutVoteMs = trackTimeWithoutVote(dependencies, mayStillVote);
   const listStopping = trackStoppingPeers(dependencies);
@@ -90,7 +85,7 @@ export function createStopDecider(dependencies: StopDeciderDependencies): StopDe
   dependencies.onReport((report) => {
     if (clientData !== 'present') updateClientData();
     noteFirstScan(report);
-    wasInQuorum ||= report.inQuorum === true || isLosingLeader(report);
+    wasInQuorum ||= report.inQuorum === true || isLosingLeader(report, profile);
     listStopping(report.stopping?.state === 'held');
   });
 
@@ -132,7 +127,6 @@ export function createStopDecider(dependencies: StopDeciderDependencies): StopDe
         clientData: updateClientData(),
         rejoined: listRejoined(),
         missedByPeers: listMissedByPeers(),
-        hasNewVoter: hasNewVoter(),
         ...readComparisonHistory(),
         openElectionPorts: electionCheck?.readResults() ?? null,
         canTestMesh: electionCheck?.canTestMesh() ?? false,
@@ -173,8 +167,13 @@ export function createStopDecider(dependencies: StopDeciderDependencies): StopDe
 }
 
 /** A sidecar that has started during a network partition sees the quorum only as a stalled connection. */
-function isLosingLeader({ role, links }: Report): boolean {
-  return role === 'learner' && links.some(({ state }) => state === 'stalled');
+export function isLosingLeader(report: Report, profile: Profile): boolean {
+  return report.role === 'learner' && hasQuorumLink(report, profile, 'stalled');
+}
+
+function hasQuorumLink({ links }: Report, profile: Profile, state: 'up' | 'stalled'): boolean {
+  const portRole = getQuorumPort(profile)?.role;
+  return links.some((link) => link.role === portRole && link.state === state);
 }
 
 function hasFailed({ name, kind }: StopCheck): boolean {
@@ -182,10 +181,9 @@ function hasFailed({ name, kind }: StopCheck): boolean {
 }
 
 /** A connection counts only from its second scan, so a new sidecar can mistake a leader for a candidate. */
-function mayMisjudgeRole({ role, inQuorum, links }: Report, profile: Profile): boolean {
-  const portRole = getQuorumPort(profile)?.role;
-  const isConnected = links.some((link) => link.role === portRole && link.state === 'up');
-  return role === 'unknown' || (inQuorum !== true && isConnected);
+function mayMisjudgeRole(report: Report, profile: Profile): boolean {
+  const { role, inQuorum } = report;
+  return role === 'unknown' || (inQuorum !== true && hasQuorumLink(report, profile, 'up'));
 }
 
 /**

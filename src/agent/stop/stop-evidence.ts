@@ -246,4 +246,5 @@ export function haveVotersResponded(peers: QueryResults['peers']): boolean {
   );
 }
 
+/** These responses prove that the pod is reachable. An `invalid` one may have been cut short by the network. */
 const UNREADABLE_REPORTS = ['reset', 'http-error', 'not-understood'] as const;

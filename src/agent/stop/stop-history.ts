@@ -1,19 +1,22 @@
 /** Remembers what earlier reports have shown about the servers' data and the local server's vote. */
 import { MAX_READING_AGE_MS } from '../../model/data-readings.ts';
-import type { MemberReport, PeerResponse, QueryResults } from '../../model/evidence.ts';
+import type { MemberReport, PeerResponse } from '../../model/evidence.ts';
 import type { Report } from '../../model/report.ts';
 import { isLeaderOrLearner } from '../../model/vocabulary.ts';
 import { SETTLE_MS } from '../../quorum/stop/stop-facts.ts';
 import type { ComparisonHistory } from './data-comparison.ts';
-import type { TrackerDependencies } from './rejoined-voters.ts';
+import { listPeerReports, type TrackerDependencies } from './rejoined-voters.ts';
 
-/** A comparison of the data needs two equal readings from each server, and a poll of the peers. */
+/** A comparison needs two equal counts of data entries from each server, and a poll of the peers. */
 const COMPARISON_MS = 2 * SETTLE_MS;
+/** If only a peer can make the comparison, its result must also reach this sidecar. */
+const RELAYED_COMPARISON_MS = COMPARISON_MS + SETTLE_MS;
 
 /** Returns a function that lists the recent reasons to distrust a comparison of the data. */
 export function trackComparisonHistory(dependencies: TrackerDependencies): () => ComparisonHistory {
   const { onReport, clock, asked } = dependencies;
   const hasPeerBegunToServe = trackServingPeers(dependencies);
+  const hasNewVoter = trackNewVoters(dependencies);
   let divergedMs = Number.NEGATIVE_INFINITY;
   let statusReturnedMs = Number.NEGATIVE_INFINITY;
   let lackedStatus = false;
@@ -31,13 +34,32 @@ export function trackComparisonHistory(dependencies: TrackerDependencies): () =>
   return () => ({
     // The memory must expire, because constant writes can prevent every later comparison.
     wasDiverged: clock() - divergedMs < MAX_READING_AGE_MS,
+    hasNewVoter: hasNewVoter(),
     hasStatusReturned:
       !lackedStatus && (clock() - statusReturnedMs < COMPARISON_MS || hasPeerBegunToServe()),
     isPeerStatusUnread: wasPeerUnanswered || clock() - peerUnansweredMs < SETTLE_MS,
   });
 }
 
-/** Returns a function that tells whether a peer serves now, but has not done so for long enough to be compared. */
+/** Returns a function that tells whether a peer has recently begun to list a voter. */
+function trackNewVoters({ onReport, clock, asked }: TrackerDependencies): () => boolean {
+  const sizes = new Map<string, number>();
+  let addedAtMs = Number.NEGATIVE_INFINITY;
+  onReport(() => {
+    for (const [peer, response] of asked().peers?.answer.answers ?? []) {
+      if (response.kind !== 'answered') continue;
+      const { voters = [] } = response.report;
+      if (voters.length > (sizes.get(peer) ?? 0)) addedAtMs = clock();
+      sizes.set(peer, voters.length);
+    }
+  });
+  return () => clock() - addedAtMs < RELAYED_COMPARISON_MS;
+}
+
+/**
+ * Returns a function that tells whether a peer began to serve clients so recently that its number of
+ * data entries may not have been compared with the other servers' numbers yet.
+ */
 function trackServingPeers({ onReport, clock, asked }: TrackerDependencies): () => boolean {
   /** The time is null for a peer that does not serve, which therefore holds no stop. */
   let servingSinceMs = new Map<string, number | null>();
@@ -75,12 +97,6 @@ export function trackTimeWithoutVote(
     respondingPeers = responding;
   });
   return () => clock() - possibleVoteMs;
-}
-
-function listPeerReports({ peers }: QueryResults): MemberReport[] {
-  return [...(peers?.answer.answers.values() ?? [])].flatMap((response) =>
-    response.kind === 'answered' ? [response.report] : [],
-  );
 }
 
 /** A server that keeps ignoring status requests counts as hung, but it may still vote and be elected. */

@@ -48,7 +48,7 @@ export interface StopDecisionInput {
   readonly configuredSize: number | null;
   /** How long the member has had no vote and seen no quorum, or null if it is not known to be out. */
   readonly outForMs: number | null;
-  /** True if this sidecar has seen its member in a quorum, or losing its leader. */
+  /** True if this sidecar has seen its member in a quorum, or with a stalled connection to a leader. */
   readonly wasInQuorum: boolean;
   readonly stopping: readonly StoppingPeer[];
   /**
