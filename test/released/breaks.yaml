@@ -795,3 +795,9 @@
   do: Add `--ask peers` for a complete check.
   gone: []
   after: 0.8.0
+- what: "On vmalert, `QuorumLost` no longer fires for the first pod with a sidecar while the other pods are ready."
+  wasWrong: A server that took a minute to join could cause a false page.
+  why: The exception came from recording rules, whose results vmalert sees late.
+  do: Apply the new rules.
+  gone: []
+  after: 0.8.0

@@ -77,6 +77,10 @@ groups:
             unless quorum_probe_quorum_lost == 1
             unless on (cluster, namespace, ensemble, statefulset, pod, instance) cluster_namespace_ensemble_instance:departed:count
             or cluster_namespace_ensemble:in_maintenance:count
+            or label_replace(quorum_probe_quorum_lost == 1, "owner_name", "$1", "pod", "(.+)-[0-9]+")
+              and on (cluster, namespace, owner_name) label_replace(label_replace(kube_statefulset_status_replicas_ready,
+                "namespace", "$1", "exported_namespace", "(.+)"), "owner_name", "$1", "statefulset", "(.+)") > 1
+              and on (cluster, namespace, ensemble, statefulset) count by (cluster, namespace, ensemble, statefulset) (up{job="quorum-probe"}) == 1
             or quorum_probe_finding{code="accepts-writes-alone"} == 1
           )
           or max by (cluster, namespace, ensemble, statefulset) (quorum_probe_quorum_lost == 1)
@@ -168,9 +172,10 @@ groups:
           runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumtwoleaders
       # A sidecar has seen no quorum for a minute, or repeatedly, and no member contradicts it. A member does so if
       # it was in a quorum within 75 seconds and does not keep losing it. One election can explain two samples, so
-      # that range is longer if it has no more, and if another member has long been out or is a writer. A member that
-      # accepts writes alone has its own rule. The last line continues the alert for ten minutes if the sidecars then
-      # give no evidence. That line alone would be one evaluation late on vmalert.
+      # that range is longer if it has no more, and if another member has long been out or is a writer. If only one
+      # pod has a sidecar, other ready pods contradict it too. A member that accepts writes alone has its own rule.
+      # The last line continues the alert for ten minutes if the sidecars then give no evidence. That line alone
+      # would be one evaluation late on vmalert.
       - alert: QuorumLost
         expr: |-
           max by (cluster, namespace, ensemble, statefulset) (quorum_probe_quorum_lost) == 1
@@ -181,6 +186,10 @@ groups:
             unless quorum_probe_quorum_lost == 1
             unless on (cluster, namespace, ensemble, statefulset, pod, instance) cluster_namespace_ensemble_instance:departed:count
             or cluster_namespace_ensemble:in_maintenance:count
+            or label_replace(quorum_probe_quorum_lost == 1, "owner_name", "$1", "pod", "(.+)-[0-9]+")
+              and on (cluster, namespace, owner_name) label_replace(label_replace(kube_statefulset_status_replicas_ready,
+                "namespace", "$1", "exported_namespace", "(.+)"), "owner_name", "$1", "statefulset", "(.+)") > 1
+              and on (cluster, namespace, ensemble, statefulset) count by (cluster, namespace, ensemble, statefulset) (up{job="quorum-probe"}) == 1
             or quorum_probe_finding{code="accepts-writes-alone"} == 1
           )
           or on (cluster, namespace, ensemble, statefulset) last_over_time(cluster_namespace_ensemble:quorum_probe_quorum_lost:max[10m]) == 1
@@ -286,6 +295,10 @@ groups:
             unless quorum_probe_quorum_lost == 1
             unless on (cluster, namespace, ensemble, statefulset, pod, instance) cluster_namespace_ensemble_instance:departed:count
             or cluster_namespace_ensemble:in_maintenance:count
+            or label_replace(quorum_probe_quorum_lost == 1, "owner_name", "$1", "pod", "(.+)-[0-9]+")
+              and on (cluster, namespace, owner_name) label_replace(label_replace(kube_statefulset_status_replicas_ready,
+                "namespace", "$1", "exported_namespace", "(.+)"), "owner_name", "$1", "statefulset", "(.+)") > 1
+              and on (cluster, namespace, ensemble, statefulset) count by (cluster, namespace, ensemble, statefulset) (up{job="quorum-probe"}) == 1
           )
         keep_firing_for: 3m
         labels:

@@ -69,7 +69,7 @@ function buildLostAlerts(context: AlertContext): readonly OutagePage[] {
       reason: 'no-majority',
       explainedBy: 'no-majority',
       comment:
-        'A sidecar has seen no quorum for a minute, or repeatedly, and no member contradicts it. A member does so if it was in a quorum within 75 seconds and does not keep losing it. One election can explain two samples, so that range is longer if it has no more, and if another member has long been out or is a writer. A member that accepts writes alone has its own rule. The last line continues the alert for ten minutes if the sidecars then give no evidence. That line alone would be one evaluation late on vmalert.',
+        'A sidecar has seen no quorum for a minute, or repeatedly, and no member contradicts it. A member does so if it was in a quorum within 75 seconds and does not keep losing it. One election can explain two samples, so that range is longer if it has no more, and if another member has long been out or is a writer. If only one pod has a sidecar, other ready pods contradict it too. A member that accepts writes alone has its own rule. The last line continues the alert for ten minutes if the sidecars then give no evidence. That line alone would be one evaluation late on vmalert.',
       expr: [
         `${maxBy(settings, [], QUORUM_LOST)} == 1`,
         `unless ${on} ${selectContradiction(settings, records, WRITES_ALONE)}`,

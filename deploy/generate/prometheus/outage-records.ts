@@ -6,7 +6,7 @@ import { listFindingCodes } from '../../../src/problems/findings.ts';
 import { buildConcurrentWritersRecord } from './concurrent-writers.ts';
 import { excludeDeparted, type MemberRecords } from './member-records.ts';
 import { countMembers, formatLabels, matchFindings, maxBy, type RecordingRule } from './promql.ts';
-import type { ReplicaRecords } from './replica-records.ts';
+import { type ReplicaRecords, selectWithReadyPeers } from './replica-records.ts';
 import type { RuleSettings } from './settings.ts';
 
 export type OutageRecords = Readonly<
@@ -91,9 +91,17 @@ export function selectContradiction(
     `  unless ${QUORUM_LOST} == 1`,
     `  ${excludeDeparted(settings, departed)}`,
     `  or ${inMaintenance.record}`,
+    // On vmalert, that record appears three evaluations after the first scrape, which can be after the report.
+    `  or ${selectWithReadyPeers(settings, `${QUORUM_LOST} == 1`)}`,
+    `    ${requireSingleSidecar(settings)}`,
     ...(alsoSelected === undefined ? [] : [`  or ${alsoSelected} == 1`]),
     ')',
   ].join('\n');
+}
+
+function requireSingleSidecar(settings: RuleSettings): string {
+  const ensemble = formatLabels(settings);
+  return `and on ${ensemble} count by ${ensemble} (up{job="${settings.job}"}) == 1`;
 }
 
 function buildMaintenanceRecord(
@@ -112,7 +120,7 @@ function buildMaintenanceRecord(
     expr: [
       `count by ${ensemble} (`,
       `  ${desiredReplicas.record} == 0`,
-      `  or ${readyReplicas.record} > 1 and on ${ensemble} count by ${ensemble} (up{job="${settings.job}"}) == 1`,
+      `  or ${readyReplicas.record} > 1 ${requireSingleSidecar(settings)}`,
       `  or max_over_time(${up.record}[1d]) == 1 and on ${ensemble} ${QUORUM_LOST} == 0`,
       `    unless ${readyReplicas.record} == 0`,
       ')',

@@ -14,13 +14,14 @@ export type ReplicaRecords = Readonly<
  * delay of kube-state-metrics and a restart of Prometheus. It does not run during an outage.
  */
 const OWNER_RETENTION = '1h';
+const READY_REPLICAS = 'kube_statefulset_status_replicas_ready';
 
 /** Builds the rules in the order in which Prometheus must evaluate them. */
 export function buildReplicaRecords(settings: RuleSettings): ReplicaRecords {
   const level = settings.by.join('_');
   const ensemble = formatLabels(settings);
   const ensembleAndOwner = formatLabels(settings, 'owner_name');
-  const owner = `(${[...settings.by.slice(0, -1), 'owner_name'].join(', ')})`;
+  const owner = formatOwnerLabels(settings);
   const owners = `${level}_owner:quorum_probe_in_quorum:count`;
   const desired = `${level}:desired_replicas:sum`;
   const ready = `${level}:ready_replicas:sum`;
@@ -31,8 +32,7 @@ export function buildReplicaRecords(settings: RuleSettings): ReplicaRecords {
       `sum by ${ensemble} (`,
       `  group by ${ensembleAndOwner} (${remembered})`,
       `  * on ${owner} group_left () max by ${owner} (`,
-      `    label_replace(label_replace(${metric},`,
-      '      "namespace", "$1", "exported_namespace", "(.+)"), "owner_name", "$1", "statefulset", "(.+)")',
+      `    ${labelStatefulSets(metric)}`,
       '  )',
       ')',
     ].join('\n');
@@ -42,7 +42,7 @@ export function buildReplicaRecords(settings: RuleSettings): ReplicaRecords {
         "The pods' names identify the ensemble's StatefulSets, because an ensemble can have another name and can span several. The second line remembers them during a total outage.",
       record: owners,
       expr: [
-        `count by ${ensembleAndOwner} (label_replace(${ANSWERING_SIDECAR}, "owner_name", "$1", "pod", "(.+)-[0-9]+"))`,
+        `count by ${ensembleAndOwner} (${labelPods(ANSWERING_SIDECAR)})`,
         `or on ${ensembleAndOwner} (${remembered} and on ${ensemble} ${lost})`,
       ].join('\n'),
     },
@@ -55,7 +55,7 @@ export function buildReplicaRecords(settings: RuleSettings): ReplicaRecords {
     readyReplicas: {
       comment: 'The ready pods of these StatefulSets, with or without a sidecar.',
       record: ready,
-      expr: sumOverOwners('kube_statefulset_status_replicas_ready'),
+      expr: sumOverOwners(READY_REPLICAS),
     },
     lostReplicas: {
       comment:
@@ -68,4 +68,21 @@ export function buildReplicaRecords(settings: RuleSettings): ReplicaRecords {
       ].join('\n'),
     },
   };
+}
+
+/** Selects the series of those pods whose StatefulSet has several ready pods, without reading a recording rule. */
+export function selectWithReadyPeers(settings: RuleSettings, series: string): string {
+  return `${labelPods(series)}\n    and on ${formatOwnerLabels(settings)} ${labelStatefulSets(READY_REPLICAS)} > 1`;
+}
+
+function formatOwnerLabels({ by }: RuleSettings): string {
+  return `(${[...by.slice(0, -1), 'owner_name'].join(', ')})`;
+}
+
+function labelPods(series: string): string {
+  return `label_replace(${series}, "owner_name", "$1", "pod", "(.+)-[0-9]+")`;
+}
+
+function labelStatefulSets(series: string): string {
+  return `label_replace(label_replace(${series},\n      "namespace", "$1", "exported_namespace", "(.+)"), "owner_name", "$1", "statefulset", "(.+)")`;
 }

@@ -286,6 +286,15 @@ const MAINTENANCE: readonly History[] = [
     [[200, withReplicas(2, pods(OUT))]],
     { before: withReplicas(3, NO_PODS), after: withReplicas(3, pods(IN)) },
   ),
+  defineHarmless(
+    'the only sidecar is first scraped after its server has been joining for a minute',
+    [
+      [1, withReplicas(2, pods(OUT))],
+      [70, withReplicas(2, pods('unreached'))],
+      [130, withReplicas(2, pods(OUT))],
+    ],
+    { before: withReplicas(3, NO_PODS), after: withReplicas(3, pods(IN)) },
+  ),
   defineHarmless('the sidecars are removed', [[300, withReplicas(3, NO_PODS)]]),
   defineHarmless('the ensemble is scaled to zero', [
     [30, LOST],
