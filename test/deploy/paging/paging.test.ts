@@ -83,6 +83,7 @@ const PITFALLS: readonly (readonly [StackName, ...string[]])[] = [
     'Results arrive one evaluation late',
     'a rollout with three elections',
     'random outage 2',
+    'the only sidecar is first scraped after its server has been joining for a minute',
     'three standalone servers',
   ],
   ['No keep_firing_for', 'scrapes fail during a lost quorum'],
