@@ -1,6 +1,6 @@
 /**
- * Scores the shipped rules beside those of an earlier release on every modelled stack, and prints the table
- * of MEASURED.md. It exits with 1 if the shipped rules miss more outages or page falsely more often beside
+ * Scores the shipped rules beside those of an earlier release on every modelled stack, and prints a
+ * table. It exits with 1 if the shipped rules miss more outages or page falsely more often beside
  * current sidecars. This takes about 20 minutes.
  *
  *   git show c5311477:deploy/prometheus/rules.yaml >earlier.yaml
