@@ -91,7 +91,8 @@ export function selectContradiction(
     `  unless ${QUORUM_LOST} == 1`,
     `  ${excludeDeparted(settings, departed)}`,
     `  or ${inMaintenance.record}`,
-    // On vmalert, that record appears three evaluations after the first scrape, which can be after the report.
+    // vmalert needs three evaluations to compute the maintenance record for a new ensemble. The first
+    // sidecar can report a lost quorum sooner, so the next lines read the ready replicas directly.
     `  or ${selectWithReadyPeers(settings, `${QUORUM_LOST} == 1`)}`,
     `    ${requireSingleSidecar(settings)}`,
     ...(alsoSelected === undefined ? [] : [`  or ${alsoSelected} == 1`]),

@@ -246,5 +246,8 @@ export function haveVotersResponded(peers: QueryResults['peers']): boolean {
   );
 }
 
-/** These responses prove that the pod is reachable. An `invalid` one may have been cut short by the network. */
+/**
+ * The ways in which a peer's sidecar, or a mesh proxy, can respond without a usable report. The list
+ * omits `invalid`, which includes responses that a network fault has cut short.
+ */
 const UNREADABLE_REPORTS = ['reset', 'http-error', 'not-understood'] as const;

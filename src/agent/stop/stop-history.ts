@@ -9,7 +9,7 @@ import { listPeerReports, type TrackerDependencies } from './rejoined-voters.ts'
 
 /** A comparison needs two equal counts of data entries from each server, and a poll of the peers. */
 const COMPARISON_MS = 2 * SETTLE_MS;
-/** If only a peer can make the comparison, its result must also reach this sidecar. */
+/** During a resize, only the peers that know the new voter can compare its data. Their result needs another poll. */
 const RELAYED_COMPARISON_MS = COMPARISON_MS + SETTLE_MS;
 
 /** Returns a function that lists the recent reasons to distrust a comparison of the data. */
@@ -41,7 +41,7 @@ export function trackComparisonHistory(dependencies: TrackerDependencies): () =>
   });
 }
 
-/** Returns a function that tells whether a peer has recently begun to list a voter. */
+/** Returns a function that tells whether a peer's list of voters has recently grown, as in a resize. */
 function trackNewVoters({ onReport, clock, asked }: TrackerDependencies): () => boolean {
   const sizes = new Map<string, number>();
   let addedAtMs = Number.NEGATIVE_INFINITY;
