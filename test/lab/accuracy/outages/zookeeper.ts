@@ -6,6 +6,7 @@ import { crash } from '../../harness/faults.ts';
 import { getMember, type Member } from '../../harness/members.ts';
 import { waitUntil } from '../../harness/system.ts';
 import { connectToMember, sendCommand } from '../../systems/zookeeper/client.ts';
+import { encodeGetData } from '../../systems/zookeeper/jute.ts';
 import type { Lab } from '../types.ts';
 import {
   type Roles,
@@ -25,6 +26,8 @@ import { defineStates, restartSidecars } from './states.ts';
 
 type Ensemble = Roles & { readonly lab: Lab };
 
+const KEEP_ALIVE_MS = 10_000;
+
 let slowDisks: NodeJS.Timeout | undefined;
 
 /** The writer opens a session for each write, so that it notices faults that affect only new clients. */
@@ -43,10 +46,19 @@ async function reconfigure(members: readonly Member[], lines: string): Promise<v
 }
 
 function occupySessions(members: readonly Member[]): void {
-  // The sessions take each place that the writer frees, and replace those that expire.
+  // The sessions take each place that the writer frees.
   setInterval(() => {
-    for (const member of members) connectToMember(member, 40_000).catch(() => null);
+    for (const member of members) holdSession(member).catch(() => null);
   }, 200);
+}
+
+/** An idle session would expire, and the writer could then take its place. */
+async function holdSession(member: Member): Promise<never> {
+  const session = await connectToMember(member);
+  for (;;) {
+    await sleep(KEEP_ALIVE_MS);
+    await session.request((xid) => encodeGetData(xid, '/'));
+  }
 }
 
 function filterClients({ members }: Roles, action: '-A' | '-D'): Promise<void> {
