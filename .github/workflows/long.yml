@@ -10,7 +10,7 @@ permissions:
 jobs:
   lab:
     runs-on: ubuntu-latest
-    # The outage states run twice, once with Prometheus and Alertmanager, and one shard can get both files.
+    # One shard can get two paging files, which take up to an hour each.
     timeout-minutes: 350
     strategy:
       fail-fast: false

@@ -34,7 +34,7 @@ export interface State<Ensemble> {
 }
 
 const IS_QUICK = process.env['QUORUM_LAB_OUTAGES'] === 'quick';
-export const IS_PAGING = process.env['QUORUM_LAB_OUTAGES'] === 'paging';
+const IS_PAGING = process.env['QUORUM_LAB_OUTAGES'] === 'paging';
 const QUIET_SECONDS = IS_QUICK ? 20 : 80;
 const DETECTION_TIMEOUT_MS = IS_QUICK ? 90_000 : 150_000;
 /** A write can take 5 s to fail, so each member has attempted one within this time. */

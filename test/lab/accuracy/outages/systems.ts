@@ -7,7 +7,6 @@ import { FETCHED_STATES } from './fetched.ts';
 import { NOTIFICATION_SCENARIOS } from './notifications.ts';
 import { REDIS_STATES } from './redis.ts';
 import { REDIS_ROLE_STATES } from './redis-roles.ts';
-import { IS_PAGING } from './states.ts';
 import { ZOOKEEPER_STATES } from './zookeeper.ts';
 import { ZOOKEEPER_MEMBERSHIP_STATES } from './zookeeper-membership.ts';
 
@@ -20,7 +19,7 @@ export const OUTAGES: AccuracySystem = {
     ...ETCD_STATES,
     ...ZOOKEEPER_STATES,
     ...ZOOKEEPER_MEMBERSHIP_STATES,
-    ...(IS_PAGING && NOTIFICATION_SCENARIOS),
+    ...NOTIFICATION_SCENARIOS,
   },
 };
 
