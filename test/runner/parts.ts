@@ -28,6 +28,7 @@ export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
     'http',
     {
       paths: [
+        'cli/inspection/collect/lost-status.test.ts',
         'cli/inspection/collect/query-sidecar.test.ts',
         'cli/inspection/collect/server-status.test.ts',
         'collectors/cassandra/adapter.test.ts',
