@@ -176,6 +176,17 @@ test('a missing status excuses a dead node of another rack only if the stop is n
   assert.deepEqual(approve(world, member, { ...blind, isCalledSafe: true }), violation);
 });
 
+test("the loss of a crashed node's pod neither shortens nor extends the 15 s for another rack", () => {
+  const { world, member, rest } = createEnsemble(/^cassandra with 3 voters, 1 voters outside/);
+  const [outside] = rest;
+  assert.ok(outside);
+  injectFault(world, 'crash', outside, 3);
+  injectFault(world, 'pod-lost', outside, 10);
+  assert.deepEqual(approve(world, member), RECENT_FAULT);
+  passSeconds(world, 1);
+  assert.deepEqual(approve(world, member), rejectAs('another-member-is-out'));
+});
+
 test('a login that has begun to work excuses an eviction only until the next request, and for at most 16 s', () => {
   const { world, member, rest } = createEnsemble(/^cassandra with 3 voters, 1 voters outside/);
   const [outside] = rest;

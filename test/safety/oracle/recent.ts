@@ -29,14 +29,15 @@ export function listObservableStates(world: World, ageMs: number): World[] {
 }
 
 function omitHiddenFaults(snapshot: World, snapshots: readonly World[]): World {
-  const hidden = snapshot.faults.filter(
-    (fault) =>
-      snapshot.nowMs <
-      findExposureMs(fault, snapshot, snapshots) + measureHiddenMs(snapshot, fault),
-  );
+  const isHidden = (fault: Fault): boolean =>
+    fault.sinceMs <= snapshot.nowMs &&
+    snapshot.nowMs < findExposureMs(fault, snapshot, snapshots) + measureHiddenMs(snapshot, fault);
+  const hidden = snapshot.faults.filter(isHidden);
   const withoutHidden = omitFaults(snapshot, (fault) => hidden.includes(fault));
   return copyWorld(withoutHidden, (copy) => {
-    const fault = hidden.find(({ member }) => member.id === copy.id);
+    // A node can still be out after its fault has ended, and gossip shows that no sooner.
+    const faults = isInOtherRack(snapshot, copy) ? snapshots.flatMap((one) => one.faults) : hidden;
+    const fault = faults.find((one) => one.member.id === copy.id && isHidden(one));
     const before = fault && snapshots.find(({ nowMs }) => nowMs === fault.sinceMs - TICK_MS);
     if (!before) return copy;
     const earlier = getMember(before, copy);
