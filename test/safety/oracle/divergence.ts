@@ -4,6 +4,7 @@ import {
   findUnreadableEvidence,
   getVoterList,
   hasFault,
+  hasPodStarted,
   isAnyEvidenceUnreadable,
   type Member,
   type World,
@@ -41,8 +42,8 @@ function findDivergedPeer(world: World, member: Member): Member | undefined {
   const diverged = world.faults.find(({ kind }) => kind === 'diverged')?.member;
   if (diverged === undefined || diverged === member) return undefined;
   const isListedBy = (one: Member): boolean =>
-    getVoterList(world, one).voters.includes(diverged.id);
-  // A new voter that no other member lists yet cannot be elected, and no other sidecar knows it.
+    hasPodStarted(world, one) && getVoterList(world, one).voters.includes(diverged.id);
+  // A new voter that no other running pod lists yet cannot be elected, and no other sidecar knows it.
   const isUnlisted =
     isListedBy(diverged) && !world.members.some((other) => other !== diverged && isListedBy(other));
   const working = listWorking(world);

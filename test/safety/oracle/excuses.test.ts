@@ -6,7 +6,7 @@ import { advanceOneTick } from '../world/advance.ts';
 import { applyFault } from '../world/faults.ts';
 import { describeEnsemble, generateWorld } from '../world/generate.ts';
 import type { FaultKind, Member, World } from '../world/model.ts';
-import { shutDownPod } from '../world/pods.ts';
+import { createPod, removePod, shutDownPod } from '../world/pods.ts';
 import { judgeApproval, judgeTimeout, type StopCircumstances } from './hold.ts';
 import { recordSnapshot } from './recent.ts';
 import { judgeEviction, judgeSuccess } from './rollout.ts';
@@ -249,6 +249,21 @@ test('a sidecar that looks absent in a mesh excuses diverged data only if the st
   assert.deepEqual(approve({ ...world, hasMesh: false }, member), violation);
   world.unreadable = { ...unreadable, failure: 'garbage' };
   assert.deepEqual(approve(world, member), violation);
+});
+
+test("a new voter's diverged data counts from when another pod starts with it in its list", () => {
+  const { world, member, second } = createEnsemble(
+    /^(?!.*writes)zookeeper with 6 voters, a shorter voter list on db-0 db-1 db-2 db-3 db-4,/,
+  );
+  const added = world.members.at(-1);
+  assert.ok(added);
+  injectFault(world, 'diverged', added, 20);
+  removePod(world, second);
+  createPod(world, second, world.template, 10_000);
+  passSeconds(world, 9);
+  assert.deepEqual(approve(world, member), CORRECT);
+  passSeconds(world, 4);
+  assert.deepEqual(approve(world, member), rejectAs('diverged-data-spreads'));
 });
 
 test('unreadable digests do not excuse the spread of diverged data', () => {
