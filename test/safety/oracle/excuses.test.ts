@@ -98,6 +98,26 @@ test('a recent fault does not excuse a step that was already harmful', () => {
   assert.deepEqual(judgeSuccess(world, world.members), rejectAs('false-success'));
 });
 
+test('an election excuses a reported success only if neither a status nor the sockets can show it', () => {
+  function judgeElection(system: string, hasStatus: boolean, hasCrash = false): Verdict {
+    const { world, second } = createEnsemble(new RegExp(`^${system} with 3 voters, Parallel`));
+    if (hasCrash) injectFault(world, 'crash', second, 30);
+    const memberIds = hasStatus ? [] : world.members.map(({ id }) => id);
+    world.unreadable = {
+      source: 'port-forward',
+      failure: 'rejected',
+      memberIds,
+      sinceMs: 0,
+      untilMs: Infinity,
+    };
+    return judgeSuccess({ ...world, leader: null }, world.members);
+  }
+  assert.deepEqual(judgeElection('etcd', false), excuseAs('syncing-without-status'));
+  assert.deepEqual(judgeElection('etcd', true), rejectAs('false-success'));
+  assert.deepEqual(judgeElection('etcd', false, true), rejectAs('false-success'));
+  assert.deepEqual(judgeElection('zookeeper', false), rejectAs('false-success'));
+});
+
 test('a hidden hang does not excuse a later crash that is visible', () => {
   const { world, member, second } = createEnsemble();
   injectFault(world, 'hang', second, 4);

@@ -236,7 +236,17 @@ export function judgeSuccess(world: World, selected: readonly Member[]): Verdict
   if (doAllWork(world)) return CORRECT;
   if (isFaultRecent(world) && listObservableStates(world, EVIDENCE_AGE_MS).some(doAllWork))
     return excuseAs('fault-just-before-stop');
-  if (lacksStatusAccess(world, world.nowMs) && doAllWork(finishSyncing(world)))
+  if (
+    lacksStatusAccess(world, world.nowMs) &&
+    doAllWork(finishSyncing(finishHiddenElection(world)))
+  )
     return excuseAs('syncing-without-status');
   return rejectAs('false-success');
+}
+
+/** If all members connect to each other, the sockets look the same during an election and after it. */
+function finishHiddenElection(world: World): World {
+  return world.system.dials === 'everyone' && world.system.agreement === 'leader'
+    ? { ...world, leader: world.leader ?? world.members[0] ?? null }
+    : world;
 }
