@@ -19,6 +19,10 @@ const RESPONSES: readonly (readonly [string, string])[] = [
   ['/clusters?format=json', readEnvoyFixture('cluster-statuses')],
 ];
 
+function findResponse(request: string): string {
+  return RESPONSES.find(([path]) => request.includes(path))?.[1] ?? '{}';
+}
+
 interface Admin {
   readonly server: HostileServer;
   readonly requests: string[];
@@ -37,7 +41,7 @@ async function startAdmin(
       const request = data.toString().split('\r\n')[0] ?? '';
       requests.push(request);
       if (faultyPath !== null && request.includes(faultyPath)) return injectFault(socket);
-      const body = RESPONSES.find(([path]) => request.includes(path))?.[1] ?? '{}';
+      const body = findResponse(request);
       socket.write(`HTTP/1.1 200 OK\r\nContent-Length: ${Buffer.byteLength(body)}\r\n\r\n${body}`);
     });
   };
@@ -122,14 +126,28 @@ for (const [title, injectFault] of faults) {
   });
 }
 
-test('the cheapest request is sent first, and a hanging request leaves time for the others', async (t) => {
+test('the cheapest request is sent first, and a hanging request leaves time for the others', async () => {
+  const totalMs = 600_000;
   for (const [faultyPath, known] of [
     ['dynamic_listeners', { delivery: 'loopback', mtls: 'unknown', failures: 2 }],
     ['dynamic_active_clusters', { delivery: 'unknown', mtls: 'strict', failures: 2 }],
     ['/clusters', { delivery: 'loopback', mtls: 'strict', failures: undefined }],
   ] as const) {
-    const { server, requests } = await startAdmin(t, faultyPath);
-    const answer = await query(server.port);
+    const requests: string[] = [];
+    const timeoutsMs: number[] = [];
+    const answer = await queryEnvoy({
+      watchedPorts: [2181, 2888, 3888],
+      timeoutMs: totalMs,
+      maxBytes: 524_288,
+      async get(request, { timeoutMs }) {
+        requests.push(request);
+        timeoutsMs.push(timeoutMs);
+        return request.includes(faultyPath)
+          ? { kind: 'timeout', reason: 'no response' }
+          : { kind: 'body', text: findResponse(request), elapsedMs: 0 };
+      },
+    });
+    assert.ok(Math.max(...timeoutsMs.slice(0, -1)) <= totalMs / 2, String(timeoutsMs));
     assert.ok(answer.kind === 'answered');
     const port = answer.ports.get(2888);
     assert.deepEqual(
