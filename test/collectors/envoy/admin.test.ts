@@ -148,6 +148,9 @@ test('the cheapest request is sent first, and a hanging request leaves time for 
       },
     });
     assert.ok(Math.max(...timeoutsMs.slice(0, -1)) <= totalMs / 2, String(timeoutsMs));
+    // Each share is taken from the remaining time, so it is smaller than the one before.
+    const [infoMs = 0, listenersMs = 0, clustersMs = 0] = timeoutsMs;
+    assert.ok(infoMs > listenersMs && listenersMs > clustersMs, String(timeoutsMs));
     assert.ok(answer.kind === 'answered');
     const port = answer.ports.get(2888);
     assert.deepEqual(
