@@ -801,3 +801,9 @@
   do: Apply the new rules.
   gone: []
   after: 0.8.0
+- what: "Outside a pod, a ZooKeeper that connects to itself is `broken` instead of `unknown` if its listed peers are on other hosts."
+  wasWrong: A server with a wrong `myid` was taken for several members on one host, so no finding named the cause.
+  why: The member list shows that the host has one member.
+  do: Correct its `myid`.
+  gone: []
+  after: 0.8.0

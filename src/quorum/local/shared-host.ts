@@ -2,6 +2,7 @@
 import type { Observation } from '../../model/observation.ts';
 import { getQuorumPort, listPeerPorts } from '../../model/profile.ts';
 import {
+  type Address,
   formatFourTuple,
   formatOwner,
   formatReversedFourTuple,
@@ -11,7 +12,7 @@ import {
 } from '../../model/socket.ts';
 import { isOneShotScan } from '../conditions.ts';
 import type { QuorumEvaluationInput } from '../input.ts';
-import { findMemberByAddress } from '../members/resolve-members.ts';
+import { findMemberByAddress, type Member } from '../members/resolve-members.ts';
 
 /**
  * Returns the observation with its connections marked as inconclusive if they cannot be attributed to
@@ -47,8 +48,13 @@ function hasMixedConnections(
   if (sockets.mesh.kind !== 'none' || profile.quorum.kind !== 'hub') return false;
   // The pod of a sidecar has one member, so a connection to itself is a fault there.
   if (identity.kind === 'known' && !isOneShotScan(history)) return false;
-  if (!sockets.podAddresses.some(isLoopback))
-    return listInternalConnections(table, listPeerPorts(profile)).length > 0;
+  if (!sockets.podAddresses.some(isLoopback)) {
+    const addresses = listAddressesOfOnlyLocalMember(members, sockets.podAddresses);
+    // A server with a wrong ID takes its own entry in the member list for a peer, and connects to it.
+    return listInternalConnections(table, listPeerPorts(profile)).some(
+      ({ remote }) => !addresses.includes(remote.address),
+    );
+  }
   // A loopback address selects one member only if each server connects from its own address. Linux
   // uses 127.0.0.1 for a socket that is not bound.
   const followers = listInternalConnections(table, getQuorumPort(profile)?.ports ?? []);
@@ -60,6 +66,20 @@ function hasMixedConnections(
     source === first.remote.address ||
     (members.length > 0 && findMemberByAddress(members, source) === undefined)
   );
+}
+
+/** The result is empty unless the list has other members, and all of them are on other hosts. */
+function listAddressesOfOnlyLocalMember(
+  members: readonly Member[],
+  own: readonly Address[],
+): readonly Address[] {
+  const isLocal = (address: Address): boolean => isLoopback(address) || own.includes(address);
+  const candidates = members.filter(
+    ({ addresses }) => addresses.length === 0 || addresses.some(isLocal),
+  );
+  return members.length > 1 && candidates.length === 1
+    ? candidates.flatMap(({ addresses }) => addresses)
+    : [];
 }
 
 /** Lists the client sockets of the connections to these ports whose two ends belong to one user. */
