@@ -50,7 +50,8 @@ function hasMixedConnections(
   if (identity.kind === 'known' && !isOneShotScan(history)) return false;
   if (!sockets.podAddresses.some(isLoopback)) {
     const addresses = listAddressesOfOnlyLocalMember(members, sockets.podAddresses);
-    // A server with a wrong ID takes its own entry in the member list for a peer, and connects to it.
+    // A connection to these addresses does not show a second member, because a server with a wrong
+    // ID mistakes its own address for a peer's and connects to itself.
     return listInternalConnections(table, listPeerPorts(profile)).some(
       ({ remote }) => !addresses.includes(remote.address),
     );
@@ -68,7 +69,10 @@ function hasMixedConnections(
   );
 }
 
-/** The result is empty unless the list has other members, and all of them are on other hosts. */
+/**
+ * Returns the local member's addresses if it has peers and all of them are known to be on other hosts.
+ * Otherwise it returns none. A member whose name is unresolved may be on this host.
+ */
 function listAddressesOfOnlyLocalMember(
   members: readonly Member[],
   own: readonly Address[],
