@@ -32,6 +32,15 @@ interface RestartHistory {
   readonly count: number;
   /** The time from which the server's vote may be relied on. It is null if that is the case now. */
   readonly steadyAtMs: number | null;
+  /** True if the server has not yet reported that it serves again. */
+  readonly awaitsStatus: boolean;
+}
+
+interface RestartObservation {
+  readonly count: number;
+  readonly isServing: boolean;
+  /** True if the server itself reports that it serves. */
+  readonly isConfirmed: boolean;
 }
 
 export const EMPTY_ROLLOUT_MEMORY: RolloutMemory = {
@@ -78,7 +87,8 @@ export function rememberInspection(
         const isServing = facts.members.some(
           ({ name, serving }) => name === member.name && serving,
         );
-        return [uid, updateRestartHistory(memory.restarts.get(uid), count, isServing, nowMs)];
+        const observation = { count, isServing, isConfirmed: member.server?.state === 'serving' };
+        return [uid, updateRestartHistory(memory.restarts.get(uid), observation, nowMs)];
       }),
     ),
   };
@@ -100,15 +110,22 @@ function countServerRestarts(
 /** A server that has crashed and rejoined may crash again, so its vote counts only after a while. */
 function updateRestartHistory(
   previous: RestartHistory | undefined,
-  count: number,
-  isServing: boolean,
+  { count, isServing, isConfirmed }: RestartObservation,
   nowMs: number,
 ): RestartHistory {
-  if (count > 0 && !isServing) return { count, steadyAtMs: Number.POSITIVE_INFINITY };
-  if (previous === undefined) return { count, steadyAtMs: null };
-  const earlierMs = count > previous.count ? Number.POSITIVE_INFINITY : previous.steadyAtMs;
-  const isSteady = earlierMs === null || earlierMs <= nowMs;
-  return { count, steadyAtMs: isSteady ? null : Math.min(earlierMs, nowMs + SETTLE_MS) };
+  if (count > 0 && !isServing)
+    return { count, steadyAtMs: Number.POSITIVE_INFINITY, awaitsStatus: true };
+  if (previous === undefined) return { count, steadyAtMs: null, awaitsStatus: false };
+  // A connected server may still be syncing, so the wait starts again when its status confirms it.
+  if (count > previous.count || (previous.awaitsStatus && isConfirmed))
+    return { count, steadyAtMs: nowMs + SETTLE_MS, awaitsStatus: !isConfirmed };
+  const { steadyAtMs, awaitsStatus } = previous;
+  const isSteady = steadyAtMs === null || steadyAtMs <= nowMs;
+  return {
+    count,
+    steadyAtMs: isSteady ? null : Math.min(steadyAtMs, nowMs + SETTLE_MS),
+    awaitsStatus,
+  };
 }
 
 export function getPodUid({ located }: EnsembleInspectionResult, name: string): string {
