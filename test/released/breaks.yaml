@@ -807,3 +807,15 @@
   do: Correct its `myid`.
   gone: []
   after: 0.8.0
+- what: "`scan`, `diagnose` and `rollout` use the later response of a server that stops serving between two requests."
+  wasWrong: The outdated response let `rollout` evict a member although the data had diverged.
+  why: The first response no longer shows that the server works.
+  do: Repeat the command after an election.
+  gone: []
+  after: 0.8.0
+- what: "`rollout` refuses with `unknown-ports` for a single voter on other ports, even if its observers are down."
+  wasWrong: The working voter was taken for a failed one and evicted.
+  why: A single voter is a quorum without any connection.
+  do: Set `--ports`.
+  gone: []
+  after: 0.8.0

@@ -4,6 +4,7 @@ import { isMeshProxyPort, MESH_DETECTION_PORTS } from '../../links/mesh.ts';
 import type { Report } from '../../model/report.ts';
 import { isReadable } from '../../model/server-status.ts';
 import { getTestedPort } from '../../model/test-connection.ts';
+import { isQuorum } from '../../quorum/ensemble/voter-list.ts';
 import {
   awaitDigestChecksOf,
   type DataAgreement,
@@ -205,7 +206,10 @@ export function listFailedMembersOnUnknownPorts(inspection: EnsembleInspectionRe
   // A port such as 15001 belongs to the proxy only in a service mesh. Otherwise the server may use it.
   const isIgnored = (port: number): boolean =>
     sidecarPorts.includes(port) || (hasMesh(inspection) && isMeshProxyPort(port));
-  return listPodsOnUnknownPorts(collection.pods, profile, isIgnored).filter((name) =>
+  const isQuorumAlone = (name: string): boolean =>
+    collection.pods.length === 1 ||
+    (facts.voterList !== null && isQuorum(facts.voterList, { names: new Set([name]), unnamed: 0 }));
+  return listPodsOnUnknownPorts(collection.pods, profile, isIgnored, isQuorumAlone).filter((name) =>
     suspects.some((member) => member.name === name),
   );
 }

@@ -230,7 +230,7 @@ function checkUnknownPorts(
   if (pending.length === 0 || names.length === 0 || pods.some(({ serving }) => serving))
     return null;
   const finding =
-    pods.length === 1
+    names.length === 1
       ? `The server in ${joinWithAnd(names)} does not listen on the expected ports, but may work on other ports.`
       : `The servers in ${joinWithAnd(names)} are connected to each other, but do not listen on the expected ports. They may be a working quorum on other ports.`;
   return {

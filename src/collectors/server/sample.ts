@@ -18,7 +18,8 @@ interface SampleOptions extends Timers {
 
 /**
  * Queries a server a few times for a command that runs only once, because a single response cannot
- * prove stalled commits or a hang. The requests end early if the server's state changes.
+ * prove stalled commits or a hang. The requests end early if the server's state changes. If the
+ * server no longer shows that it serves, that response replaces `first`, which is then outdated.
  */
 export async function sampleServerStatus(
   profile: Profile,
@@ -30,8 +31,15 @@ export async function sampleServerStatus(
   let history = recordServerStatus(null, first.status, clock());
   while (history.consecutive < MAX_REQUESTS && needsAnother(history)) {
     await delay(INTERVAL_MS);
-    const { status } = await queryServerOnce(profile, target, { srvrOnly: true, timers });
-    if (status.state !== first.status.state) break;
+    const { status, srvr } = await queryServerOnce(profile, target, { srvrOnly: true, timers });
+    if (status.state !== first.status.state) {
+      if (first.status.state !== 'serving') break;
+      const latest = { ...status, members: first.status.members };
+      return {
+        first: { status: latest, srvr, hadAnswered: true },
+        history: recordServerStatus(history, latest, clock()),
+      };
+    }
     const commits = status.commits && { ...first.status.commits, ...status.commits };
     history = recordServerStatus(history, { ...first.status, commits }, clock());
   }

@@ -52,3 +52,10 @@ test('stalled commits are confirmed by further requests', async (t) => {
 test('a hang is confirmed by further requests', async (t) => {
   assert.deepEqual(await sample(t, null), { requests: 3, fault: 'hung' });
 });
+
+test('a server that stops serving between two requests is not reported as serving', async (t) => {
+  const responses = [formatSrvr(5, 1)];
+  const respond = () =>
+    responses.pop() ?? 'This ZooKeeper instance is not currently serving requests\n';
+  assert.equal((await sample(t, respond)).fault, 'not-serving');
+});

@@ -112,20 +112,20 @@ export function addPorts(profile: Profile, differences: readonly PortDifference[
 
 /**
  * Lists the pods that connect to each other on ports that the profile does not know. Those
- * connections may be a working quorum. A single pod has no peers, so a listener on such a port is
- * enough. `isIgnored` selects the ports of the sidecars.
+ * connections may be a working quorum. A member that is a quorum by itself needs no peers, so its
+ * listener on such a port is enough. `isIgnored` selects the ports of the sidecars.
  */
 export function listPodsOnUnknownPorts(
   pods: readonly CollectedPod[],
   profile: Profile,
   isIgnored: (port: number) => boolean,
+  isQuorumAlone: (name: string) => boolean,
 ): string[] {
   const known = new Set(profile.ports.flatMap(({ ports }) => ports));
   const listening = pods.map(({ reads }) => listListeningPorts(reads[1]));
   const unknown = [...new Set(listening.flatMap((ports) => [...ports]))].filter(
     (port) => !known.has(port) && !isIgnored(port),
   );
-  if (pods.length === 1 && unknown.length > 0) return pods.map(({ facts }) => facts.name);
   const dialed = pods.map(({ facts, reads }) =>
     (parseSockets(reads[1], unknown)?.connections ?? [])
       .filter(({ state, remote }) => state === 'established' && unknown.includes(remote.port))
@@ -136,7 +136,10 @@ export function listPodsOnUnknownPorts(
   );
   const used = dialed.flat();
   return pods
-    .filter((_, at) => dialed[at]?.length || used.some((port) => listening[at]?.has(port)))
+    .filter(({ facts }, at) => {
+      const ports = isQuorumAlone(facts.name) ? unknown : used;
+      return dialed[at]?.length || ports.some((port) => listening[at]?.has(port));
+    })
     .map(({ facts }) => facts.name);
 }
 
