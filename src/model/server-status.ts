@@ -132,6 +132,11 @@ export function findRefusal(
   return { reason: warning ?? 'the server reports that it rejects writes', code };
 }
 
+/** One lost shard can make every member stop serving. The status then has this refusal only with a majority. */
+export function isStoppedByLostShard(status: ServerStatus | undefined): boolean {
+  return status?.state === 'not-serving' && status.refusal === 'shard-unavailable';
+}
+
 /** Returns true if the server has answered and its answer was understood. */
 export function isReadable(status: ServerStatus | undefined): boolean {
   const state = status?.state;

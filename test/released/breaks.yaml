@@ -819,3 +819,9 @@
   do: Set `--ports`.
   gone: []
   after: 0.8.0
+- what: A node of an OrderedReady Redis Cluster that has lost a shard is ready while another pod is missing.
+  wasWrong: The gate could keep the pod of the lost shard from ever being created.
+  why: The controller creates a pod only while all lower ones are ready.
+  do: Remove scaled-down pods from the member list.
+  gone: []
+  after: 0.8.0

@@ -2,7 +2,7 @@
 import type { MemberReport } from '../../model/evidence.ts';
 import type { SharedQuorumFields } from '../../model/member-report.ts';
 import { holdsShards, listOptionalDataPorts } from '../../model/profile.ts';
-import type { ServerStatus } from '../../model/server-status.ts';
+import { isStoppedByLostShard, type ServerStatus } from '../../model/server-status.ts';
 import type { QuorumEvaluationInput } from '../input.ts';
 import type { QuorumStatus } from './quorum-status.ts';
 import { areRivalWriters, readWriterClaim } from './rival-writers.ts';
@@ -14,9 +14,9 @@ export function isCutOff(
   { inQuorumByLinks, isolation, fault }: QuorumStatus,
 ): boolean {
   if (inQuorumByLinks.kind !== 'out' && isolation.kind !== 'isolated') return false;
-  const { replication, state, refusal } = getFreshServerStatus(input.observation)?.status ?? {};
-  // One lost shard can make every member stop serving. The status then has this refusal only with a majority.
-  if (state === 'not-serving' && refusal === 'shard-unavailable') return false;
+  const status = getFreshServerStatus(input.observation)?.status;
+  if (isStoppedByLostShard(status)) return false;
+  const replication = status?.replication;
   const hasVoterFailed = fault === 'not-running' || fault === 'port-closed' || fault === 'hung';
   if (!hasVoterFailed || replication === undefined) return true;
   // The connections of a failed voter say nothing about the data server beside it, but the replicas do.

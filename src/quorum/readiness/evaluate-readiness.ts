@@ -1,6 +1,7 @@
 import { isLocalPodDnsName, type PodIdentity } from '../../model/names.ts';
 import { isPeerPort } from '../../model/profile.ts';
 import { getReadinessOverride, type Readiness } from '../../model/readiness.ts';
+import { isStoppedByLostShard } from '../../model/server-status.ts';
 import type { Ensemble } from '../../model/settings.ts';
 import { getConditionAge } from '../conditions.ts';
 import type { QuorumRuleInput } from '../connections/quorum-peers.ts';
@@ -232,7 +233,9 @@ function toMissingPodInput(input: ReadinessInput, everInQuorum: boolean): Missin
       };
     });
   const { podManagementPolicy } = settings;
-  return { podManagementPolicy, siblings, majority, everInQuorum, nowMs: observation.nowMs };
+  const { nowMs } = observation;
+  const lacksShard = isStoppedByLostShard(getFreshServerStatus(observation)?.status);
+  return { podManagementPolicy, siblings, majority, lacksShard, everInQuorum, nowMs };
 }
 
 /**

@@ -32,6 +32,8 @@ export interface MissingPodInput {
   readonly siblings: readonly SiblingPod[];
   /** The number of votes that a quorum needs, or `null` if it is unknown. */
   readonly majority: number | null;
+  /** True if the server reports that it has stopped serving because the cluster lacks a shard. */
+  readonly lacksShard?: boolean;
   readonly everInQuorum: boolean;
   readonly nowMs: number;
 }
@@ -115,6 +117,9 @@ export function findMissingPodBlockedByReadiness(
   // No timeout applies if too few pods exist to form a quorum, because there is then no quorum that
   // a wrongly ready pod could endanger.
   if (majority !== null && otherVoters + 1 < majority) return missing[0]?.name ?? null;
+  // One lost shard makes all members unready despite a majority, and the missing pod may hold that
+  // shard. They notice the loss only after a timeout, by which time they may be ignoring the pod.
+  if (input.lacksShard) return missing[0]?.name ?? null;
   const timeoutMs = chooseTimeoutMs(input, majority !== null && otherVoters < majority);
   const ignored = new Set(state.ignoredPods);
   const awaited = missing.find(
