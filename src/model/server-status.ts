@@ -132,7 +132,10 @@ export function findRefusal(
   return { reason: warning ?? 'the server reports that it rejects writes', code };
 }
 
-/** One lost shard can make every member stop serving. The status then has this refusal only with a majority. */
+/**
+ * Returns true if the server rejects requests because a shard of its cluster is unavailable. It
+ * returns false for a server that cannot reach a majority of the voters.
+ */
 export function isStoppedByLostShard(status: ServerStatus | undefined): boolean {
   return status?.state === 'not-serving' && status.refusal === 'shard-unavailable';
 }

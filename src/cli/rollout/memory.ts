@@ -116,7 +116,8 @@ function updateRestartHistory(
   if (count > 0 && !isServing)
     return { count, steadyAtMs: Number.POSITIVE_INFINITY, awaitsStatus: true };
   if (previous === undefined) return { count, steadyAtMs: null, awaitsStatus: false };
-  // A connected server may still be syncing, so the wait starts again when its status confirms it.
+  // A restarted server connects to its peers before it has synced its data. The waiting period
+  // therefore starts again when the server first reports that it is serving.
   if (count > previous.count || (previous.awaitsStatus && isConfirmed))
     return { count, steadyAtMs: nowMs + SETTLE_MS, awaitsStatus: !isConfirmed };
   const { steadyAtMs, awaitsStatus } = previous;

@@ -6,7 +6,8 @@
  * meanwhile.
  *
  * The controller does not wait for a pod that a scale-down removed, but DNS returns NXDOMAIN for
- * that pod too. The rule therefore ignores a pod that stayed missing while this member was ready.
+ * that pod too. The rule therefore ignores a pod that stayed missing while this member was ready,
+ * unless too few voters exist for a quorum or the cluster has lost a shard.
  *
  * Only NXDOMAIN shows that a pod is missing. A timeout or SERVFAIL does not, because a partitioned
  * member gets those results for pods that exist.
@@ -117,8 +118,8 @@ export function findMissingPodBlockedByReadiness(
   // No timeout applies if too few pods exist to form a quorum, because there is then no quorum that
   // a wrongly ready pod could endanger.
   if (majority !== null && otherVoters + 1 < majority) return missing[0]?.name ?? null;
-  // One lost shard makes all members unready despite a majority, and the missing pod may hold that
-  // shard. They notice the loss only after a timeout, by which time they may be ignoring the pod.
+  // A lost shard makes all members unready, so the controller would never create that shard's pod.
+  // The pod may be in `ignoredPods`, because the members stay ready until they detect the loss.
   if (input.lacksShard) return missing[0]?.name ?? null;
   const timeoutMs = chooseTimeoutMs(input, majority !== null && otherVoters < majority);
   const ignored = new Set(state.ignoredPods);
