@@ -819,9 +819,9 @@
   do: Set `--ports`.
   gone: []
   after: 0.8.0
-- what: A node of an OrderedReady Redis Cluster that has lost a shard is ready while another pod is missing.
+- what: A node of an OrderedReady Redis Cluster that has lost a shard is ready while a master's pod is missing.
   wasWrong: The gate could keep the pod of the lost shard from ever being created.
   why: The controller creates a pod only while all lower ones are ready.
-  do: Remove scaled-down pods from the member list.
+  do: Move a master's slots before you scale it down.
   gone: []
   after: 0.8.0

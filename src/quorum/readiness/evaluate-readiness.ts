@@ -234,8 +234,19 @@ function toMissingPodInput(input: ReadinessInput, everInQuorum: boolean): Missin
     });
   const { podManagementPolicy } = settings;
   const { nowMs } = observation;
-  const lacksShard = isStoppedByLostShard(getFreshServerStatus(observation)?.status);
-  return { podManagementPolicy, siblings, majority, lacksShard, everInQuorum, nowMs };
+  const lacksShardPod = isStoppedByMissingPod(input);
+  return { podManagementPolicy, siblings, majority, lacksShardPod, everInQuorum, nowMs };
+}
+
+/**
+ * Returns true if a lost shard has stopped the server, and one of the server's voters has no known
+ * pod. If every voter has a pod, the creation of another pod would not end the outage.
+ */
+function isStoppedByMissingPod({ observation, members }: ReadinessInput): boolean {
+  return (
+    isStoppedByLostShard(getFreshServerStatus(observation)?.status) &&
+    members.some(({ observer, answer }) => !observer && answer?.kind !== 'published')
+  );
 }
 
 /**

@@ -7,7 +7,7 @@
  *
  * The controller does not wait for a pod that a scale-down removed, but DNS returns NXDOMAIN for
  * that pod too. The rule therefore ignores a pod that stayed missing while this member was ready,
- * unless too few voters exist for a quorum or the cluster has lost a shard.
+ * unless too few voters exist for a quorum or the pod of a lost shard is missing.
  *
  * Only NXDOMAIN shows that a pod is missing. A timeout or SERVFAIL does not, because a partitioned
  * member gets those results for pods that exist.
@@ -33,8 +33,8 @@ export interface MissingPodInput {
   readonly siblings: readonly SiblingPod[];
   /** The number of votes that a quorum needs, or `null` if it is unknown. */
   readonly majority: number | null;
-  /** True if the server reports that it has stopped serving because the cluster lacks a shard. */
-  readonly lacksShard?: boolean;
+  /** True if a lost shard has stopped the server, and the primary of a shard has no known pod. */
+  readonly lacksShardPod?: boolean;
   readonly everInQuorum: boolean;
   readonly nowMs: number;
 }
@@ -120,7 +120,7 @@ export function findMissingPodBlockedByReadiness(
   if (majority !== null && otherVoters + 1 < majority) return missing[0]?.name ?? null;
   // A lost shard makes all members unready, so the controller would never create that shard's pod.
   // The pod may be in `ignoredPods`, because the members stay ready until they detect the loss.
-  if (input.lacksShard) return missing[0]?.name ?? null;
+  if (input.lacksShardPod) return missing[0]?.name ?? null;
   const timeoutMs = chooseTimeoutMs(input, majority !== null && otherVoters < majority);
   const ignored = new Set(state.ignoredPods);
   const awaited = missing.find(

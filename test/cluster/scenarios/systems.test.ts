@@ -1,5 +1,8 @@
 import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { before } from 'node:test';
+import { stringify } from 'yaml';
 import { eventually } from '../../support/eventually.ts';
 import { clusterCase, formatSeconds } from '../harness/case.ts';
 import { type Ensemble, fetchReport, getPod, isReady } from '../harness/ensemble.ts';
@@ -9,6 +12,7 @@ import { restartStatefulSet } from '../harness/impact.ts';
 import { type Api, runKubectl, startApi } from '../harness/kubernetes.ts';
 import { dropNamespace, makeNamespace } from '../harness/namespace.ts';
 import { apply, renderWith } from '../harness/overlay.ts';
+import { openShell } from '../harness/shell.ts';
 import { defineEtcd, defineRedisCluster, type System } from '../harness/systems.ts';
 import { countMaxUnready, startTimeline } from '../harness/timeline.ts';
 
@@ -51,6 +55,58 @@ clusterCase('whole', 'a gated etcd starts, and a rollout replaces one pod at a t
   );
   await dropNamespace(namespace);
   return `one member down at a time, for ${formatSeconds(timeline.now() - started)}`;
+});
+
+clusterCase('whole', 'a gated Redis Cluster gets the pod of a lost shard back', async () => {
+  const { name, objects, form } = defineRedisCluster(IMAGES.redis);
+  const namespace = await makeNamespace('gated-redis');
+  const pods = [0, 1, 2].map((ordinal) => `${name}-${ordinal}`);
+  const ensemble: Ensemble = { namespace, api, pods };
+  const runRedis = (pod: string, ...command: string[]) =>
+    runKubectl(namespace, [
+      'exec',
+      pod,
+      `--container=${name}`,
+      '--',
+      'redis-cli',
+      '-c',
+      ...command,
+    ]);
+  const scale = (replicas: number) =>
+    runKubectl(namespace, ['scale', `statefulset/${name}`, `--replicas=${replicas}`]);
+  await runKubectl(namespace, ['apply', '--filename=-'], JSON.stringify(objects.service));
+  const shell = await openShell(namespace);
+  writeFileSync(join(shell.folder, 'set.yaml'), stringify(objects.statefulSet));
+  await shell.run(
+    `quorum-probe inject set.yaml --gate --profile redis-cluster --image ${IMAGES.probe} | kubectl apply -f -`,
+  );
+  await waitForReports(ensemble, 'running', async (pod) =>
+    /PONG/.test(await runRedis(pod, 'PING')),
+  );
+  await form?.(namespace, pods);
+  // After 30 s of readiness, a sidecar takes a pod that disappears for the result of a scale-down.
+  await waitForReports(ensemble, 'ready for 30 s', async (pod) => {
+    const { verdict, readiness } = await fetchReport(ensemble, pod);
+    return verdict === 'healthy' && Date.now() - Date.parse(readiness.since ?? '') > 35_000;
+  });
+
+  await scale(2);
+  await waitForReports(
+    { ...ensemble, pods: pods.slice(0, 2) },
+    'waiting for the pod',
+    async (pod) => {
+      const isDown = /CLUSTERDOWN/.test(await runRedis(pod, 'SET', 'key', 'value'));
+      return isDown && (await fetchReport(ensemble, pod)).readiness.by === 'missing-pod';
+    },
+  );
+  const startMs = performance.now();
+  await scale(3);
+  await waitForReports(ensemble, 'accepting writes', async (pod) =>
+    /^OK/m.test(await runRedis(pod, 'SET', 'key', 'value')),
+  );
+  const seconds = (performance.now() - startMs) / 1000;
+  await dropNamespace(namespace);
+  return `writes commit again after ${formatSeconds(seconds)}`;
 });
 
 /**
