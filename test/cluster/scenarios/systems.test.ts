@@ -76,7 +76,7 @@ clusterCase('whole', 'a gated Redis Cluster gets the pod of a lost shard back', 
     runKubectl(namespace, ['scale', `statefulset/${name}`, `--replicas=${replicas}`]);
   await runKubectl(namespace, ['apply', '--filename=-'], JSON.stringify(objects.service));
   const shell = await openShell(namespace);
-  writeFileSync(join(shell.folder, 'set.yaml'), stringify(objects.statefulSet));
+  writeFileSync(join(shell.folder, 'set.yaml'), stringify(objects.statefulSet, { version: '1.1' }));
   await shell.run(
     `quorum-probe inject set.yaml --gate --profile redis-cluster --image ${IMAGES.probe} | kubectl apply -f -`,
   );
