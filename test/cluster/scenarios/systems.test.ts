@@ -80,8 +80,12 @@ clusterCase('whole', 'a gated Redis Cluster gets the pod of a lost shard back', 
   await shell.run(
     `quorum-probe inject set.yaml --gate --profile redis-cluster --image ${IMAGES.probe} | kubectl apply -f -`,
   );
-  await waitForReports(ensemble, 'running', async (pod) =>
-    /PONG/.test(await runRedis(pod, 'PING')),
+  await waitForReports(
+    ensemble,
+    'running',
+    async (pod) =>
+      (await getPod(namespace, pod)).status.podIP !== undefined &&
+      /PONG/.test(await runRedis(pod, 'PING')),
   );
   await form?.(namespace, pods);
   // After 30 s of readiness, a sidecar takes a pod that disappears for the result of a scale-down.
