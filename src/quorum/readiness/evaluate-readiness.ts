@@ -239,8 +239,8 @@ function toMissingPodInput(input: ReadinessInput, everInQuorum: boolean): Missin
 }
 
 /**
- * Returns true if a lost shard has stopped the server, and one of the server's voters has no known
- * pod. If every voter has a pod, the creation of another pod would not end the outage.
+ * Returns true if a missing pod may explain why the server reports an unavailable shard. The voters
+ * are the shards' primaries. If DNS publishes a pod for each, a new pod would not end the outage.
  */
 function isStoppedByMissingPod({ observation, members }: ReadinessInput): boolean {
   return (

@@ -33,7 +33,10 @@ export interface MissingPodInput {
   readonly siblings: readonly SiblingPod[];
   /** The number of votes that a quorum needs, or `null` if it is unknown. */
   readonly majority: number | null;
-  /** True if a lost shard has stopped the server, and the primary of a shard has no known pod. */
+  /**
+   * True if the local server rejects requests because a shard is unavailable, and the sidecar cannot
+   * match every shard's primary to a pod in DNS.
+   */
   readonly lacksShardPod?: boolean;
   readonly everInQuorum: boolean;
   readonly nowMs: number;

@@ -88,7 +88,7 @@ clusterCase('whole', 'a gated Redis Cluster gets the pod of a lost shard back', 
       /PONG/.test(await runRedis(pod, 'PING')),
   );
   await form?.(namespace, pods);
-  // After 30 s of readiness, a sidecar takes a pod that disappears for the result of a scale-down.
+  // After 30 s of readiness, a sidecar assumes that any pod that disappears was scaled down.
   await waitForReports(ensemble, 'ready for 30 s', async (pod) => {
     const { verdict, readiness } = await fetchReport(ensemble, pod);
     return verdict === 'healthy' && Date.now() - Date.parse(readiness.since ?? '') > 35_000;

@@ -6,6 +6,7 @@ import type { Socket } from '../../../src/model/socket.ts';
 import {
   findMissingPodBlockedByReadiness,
   INITIAL_MISSING_POD_STATE,
+  type MissingPodInput,
 } from '../../../src/quorum/readiness/missing-pod.ts';
 import { member, row } from '../../links/rows.ts';
 import { published, unpublished } from '../observation.ts';
@@ -59,6 +60,22 @@ test('a new pod must join the quorum that the other members have', () => {
 test('the rule does not apply if no pod is missing', () => {
   assert.equal(findAt(MINUTE, false, 'silent', 'silent'), null);
   assert.equal(findAt(MINUTE, false), null);
+});
+
+test('a member that a lost shard has stopped waits for a missing pod that it had ignored', () => {
+  const nowMs = 60 * MINUTE;
+  const peer = { name: 'db-1', isVoter: true, dns: null, isReachable: true, inQuorum: false };
+  const dns = { ...unpublished(nowMs, 0), deniedSinceMs: 0 };
+  const siblings = [peer, { ...peer, name: 'db-2', dns, isReachable: false, inQuorum: null }];
+  const find = (changes: Partial<MissingPodInput>) =>
+    findMissingPodBlockedByReadiness(
+      { siblings, majority: 2, lacksShardPod: true, everInQuorum: true, nowMs, ...changes },
+      { readySinceMs: null, ignoredPods: ['db-2'] },
+    );
+  assert.equal(find({}), 'db-2');
+  assert.equal(find({ lacksShardPod: false }), null);
+  assert.equal(find({ podManagementPolicy: 'Parallel' }), null);
+  assert.equal(find({ siblings: [peer, { ...peer, name: 'db-2', isReachable: false }] }), null);
 });
 
 const IDENTITY: PodIdentity = {
