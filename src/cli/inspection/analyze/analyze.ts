@@ -34,6 +34,7 @@ import { listObservations } from './observations.ts';
 import { analyzeNetworkPaths } from './paths.ts';
 import { buildPlan } from './plan.ts';
 import { adaptPolicyAdvice } from './policy-advice.ts';
+import { isQuorumConfirmed } from './quorum-evidence.ts';
 import { isQuorumLossReported } from './reported-outages.ts';
 import type { DiagnosedMember, DiagnosedProblem, EnsembleDiagnosis, Health } from './schema.ts';
 import { joinSummary, type SummaryParts, summarizeDiagnosis } from './summary.ts';
@@ -107,7 +108,8 @@ export function analyzeEnsemble(evidence: ParsedEnsembleData): EnsembleAnalysis 
     ),
   );
   const { ensemble = null, facts = null } = mergeReports(members, evidence) ?? {};
-  const hasQuorum = ensemble?.verdict === 'healthy' || ensemble?.verdict === 'degraded';
+  const hasQuorum =
+    ensemble !== null && facts !== null && isQuorumConfirmed(ensemble, facts, members);
   const voterList = facts?.voterList ?? null;
   const context = {
     members,
