@@ -26,7 +26,7 @@ function reportQuorum(hasLogin: boolean): Edit {
           probe: { ...member.probe, inQuorum: true, ...(!hasLogin && { votersAssumed: true }) },
           sidecarState: {
             ...member.sidecarState,
-            lost: false,
+            lost: undefined,
             serverState: hasLogin ? 'serving' : 'unauthorized',
           },
         }
