@@ -1,4 +1,4 @@
-/** Decides whether an inspection proves that the ensemble has a quorum. */
+/** Decides whether the data collected from the pods proves that the ensemble has a quorum. */
 import type { EnsembleStatusDocument } from '../../../model/ensemble.ts';
 import type { ClusterQuorumState } from '../../../quorum/ensemble/quorum-model.ts';
 import { MIN_SHARDS } from '../../../quorum/local/assumed-voters.ts';

@@ -1,13 +1,11 @@
 // The incidents are from a Redis Cluster with three masters and three replicas. The sidecars have a login, and
 // `diagnose` has none. CLUSTER FAILOVER FORCE needs a majority of the masters, and TAKEOVER does not.
 import assert from 'node:assert/strict';
-import { type TestContext, test } from 'node:test';
-import { analyzeEnsemble } from '../../../../src/cli/inspection/analyze/analyze.ts';
-import type { ParsedMemberData } from '../../../../src/cli/inspection/analyze/evaluate-member.ts';
-import { parseCollectedData } from '../../../../src/cli/inspection/decode.ts';
-import { loadSaved, NO_OVERRIDES } from './saved-diagnosis.ts';
+import { test } from 'node:test';
+import type { CollectedPod } from '../../../../src/cli/inspection/collect/collection.ts';
+import { diagnoseSaved } from './saved-diagnosis.ts';
 
-type Edit = (member: ParsedMemberData) => ParsedMemberData;
+type Edit = (member: CollectedPod) => CollectedPod;
 
 const TWO_DOWN = 'two-of-three-masters-corrupt';
 const ONE_DOWN = 'one-of-three-masters-corrupt';
@@ -15,15 +13,15 @@ const ONE_DOWN = 'one-of-three-masters-corrupt';
 const keepSidecar: Edit = (member) => member;
 const removeSidecar: Edit = ({ sidecarState: _state, sidecarFindings: _findings, ...member }) => ({
   ...member,
-  probe: null,
+  report: null,
 });
 
 function reportQuorum(hasLogin: boolean): Edit {
   return (member) =>
-    member.name === 'db-4' && member.probe && member.sidecarState
+    member.facts.name === 'db-4' && member.report && member.sidecarState
       ? {
           ...member,
-          probe: { ...member.probe, inQuorum: true, ...(!hasLogin && { votersAssumed: true }) },
+          report: { ...member.report, inQuorum: true, ...(!hasLogin && { votersAssumed: true }) },
           sidecarState: {
             ...member.sidecarState,
             lost: undefined,
@@ -33,18 +31,13 @@ function reportQuorum(hasLogin: boolean): Edit {
       : removeSidecar(member);
 }
 
-async function listCauses(t: TestContext, incident: string, edit: Edit) {
-  const parsed = parseCollectedData(await loadSaved(t, incident), NO_OVERRIDES);
-  return analyzeEnsemble({ ...parsed, members: parsed.members.map(edit) }).diagnosis.causes;
-}
-
 for (const [title, edit] of [
   ['the sidecars report the loss', keepSidecar],
   ['there is no sidecar', removeSidecar],
   ['a sidecar without a login counts the replicas too', reportQuorum(false)],
 ] as const)
   test(`four of six connected members do not prove a quorum if ${title}`, async (t) => {
-    const causes = await listCauses(t, TWO_DOWN, edit);
+    const { causes } = await diagnoseSaved(t, TWO_DOWN, edit);
     assert.match(causes[0]?.remedy ?? '', /repair only db-1: .*FAILOVER TAKEOVER/);
     assert.doesNotMatch(JSON.stringify(causes), /members have a quorum|keep losing their quorum/);
   });
@@ -55,6 +48,6 @@ for (const [title, incident, edit] of [
   ['a sidecar with a login confirms it', TWO_DOWN, reportQuorum(true)],
 ] as const)
   test(`the repair relies on the quorum if ${title}`, async (t) => {
-    const [first] = await listCauses(t, incident, edit);
-    assert.match(first?.remedy ?? '', /members have a quorum, so repair .*FAILOVER FORCE/);
+    const { causes } = await diagnoseSaved(t, incident, edit);
+    assert.match(causes[0]?.remedy ?? '', /members have a quorum, so repair .*FAILOVER FORCE/);
   });
