@@ -148,7 +148,7 @@ export function explainPartition(
 ): string {
   const quorum = hasQuorum
     ? 'The ensemble still has a quorum, but the next election may change which members are in it.'
-    : `No member reports a quorum. ${title} cannot elect a leader, although these members still reach both sides: ${formatNameList(hubs)}.`;
+    : `No quorum is confirmed. ${title} may be unable to elect a leader, although these members still reach both sides: ${formatNameList(hubs)}.`;
   return `The network drops packets between these members only. Common reasons are a failed switch or link, a missing route, a network policy and a firewall. ${quorum}`;
 }
 
