@@ -825,3 +825,9 @@
   do: Move a master's slots before you scale it down.
   gone: []
   after: 0.8.0
+- what: If a Redis Cluster's masters are unknown and several nodes are missing, the ensemble is `unknown` instead of `degraded`, so `scan --ensemble` exits with 2.
+  wasWrong: Connected replicas counted as a quorum, so `--allow-degraded` passed while two of three masters were down.
+  why: Only the server's status shows which nodes vote.
+  do: Use `--ask server` with a login.
+  gone: []
+  after: 0.8.0

@@ -6,6 +6,7 @@ import {
   type TrackedConditionKey,
 } from '../conditions.ts';
 import { MIN_SHARDS } from '../local/assumed-voters.ts';
+import { computeMajorityThreshold } from '../members/resolve-members.ts';
 import { getVoterState, hasPeerReports, isMemberReportingQuorum } from './member-facts.ts';
 import { findPersistentNetworkPartition, type PartialPartition } from './partition.ts';
 import { type ClusterHealthProblem, listEnsembleProblems } from './problems.ts';
@@ -108,9 +109,26 @@ function decideVerdict(
 ): EnsembleReport['verdict'] {
   const { size, workingVoters } = model;
   if (isQuorumLost(model)) return 'broken';
-  if (!view.members.some(isMemberReportingQuorum)) return 'unknown';
+  if (!hasQuorumEvidence(view, model)) return 'unknown';
   if (problems.some(({ kind }) => kind !== 'unseen')) return 'degraded';
   return problems.length === 0 && size !== null && workingVoters >= size ? 'healthy' : 'unknown';
+}
+
+/**
+ * If the voters are unknown, the connected members may be replicas, and every missing member may be a
+ * voter. A reported quorum then counts only if the smallest possible set of voters would still have a
+ * majority, or if a server's status confirms it.
+ */
+function hasQuorumEvidence(
+  { members, reports }: EnsembleView,
+  { hasAssumedVoters, size, workingVoters }: ClusterQuorumState,
+): boolean {
+  const missingCount = (size ?? members.length) - workingVoters;
+  const needsStatus =
+    hasAssumedVoters && MIN_SHARDS - missingCount < computeMajorityThreshold(MIN_SHARDS);
+  return members
+    .filter(isMemberReportingQuorum)
+    .some(({ name }) => !needsStatus || reports.get(name)?.evidence === 'server');
 }
 
 /** Returns true if too few voters work, even if all voters in an unknown state do. */
@@ -141,10 +159,10 @@ function describeQuorum(
       ? 'No member reports a quorum'
       : 'No member reports that it has joined the cluster';
   }
-  if (verdict === 'unknown' && !asked) return 'This member is in the quorum';
   const working = `${unknownVoters > 0 ? 'at least ' : ''}${workingVoters}${size === null ? '' : ` of ${size}`}`;
   if (hasAssumedVoters)
     return `${working} members are connected; the voters are unknown without the servers' status, which may need a login`;
+  if (verdict === 'unknown' && !asked) return 'This member is in the quorum';
   const count = `${working} ${needsMajority(rule) ? 'voters in quorum' : 'members in the cluster'}`;
   if (verdict === 'unknown' || margin === null || size === 1) return count;
   if (margin === 0) return `${count}; cannot tolerate another failure`;

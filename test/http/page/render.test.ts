@@ -186,6 +186,12 @@ test("the ensemble's verdict is shown if it is known", () => {
   assert.match(verdict(STATES.asked), /Ensemble degraded<\/strong> /);
 });
 
+test('an unknown verdict of the ensemble is shown if the voters are unknown', () => {
+  const { report } = STATES.learner;
+  const state = createPageState({ ...report, quorum: { ...report.quorum, votersAssumed: true } });
+  assert.match(renderSection(state, 'verdict'), /Ensemble unknown/);
+});
+
 test('the page shows no failure before the first scan', () => {
   const page = renderPage(STATES.starting);
   assert.match(page, /<title>◔ starting · zk-0</);

@@ -4,7 +4,7 @@ import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { eventually } from '../../support/eventually.ts';
-import { AGENT_PORT } from '../harness/agent.ts';
+import { AGENT_PORT, stageAgent } from '../harness/agent.ts';
 import { getMember, type Member } from '../harness/members.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
 import { runInPod } from '../harness/system.ts';
@@ -167,3 +167,36 @@ test('replicas do not count as voters without a login', { skip }, async (t) => {
   await waitForResponse(master, '/readyz', /200$/);
   await waitForResponse(master, '/metrics', /^(?!.*\nquorum_probe_voters\S* 6).*200$/s);
 });
+
+/** Runs `scan --ensemble --allow-degraded` in the first master's pod. The exit code follows the output. */
+async function scanEnsemble({ members }: RedisEnsemble, ...options: string[]): Promise<string> {
+  const command = [
+    ...['sh', '-c', '"$@" 2>&1; printf "exit $?"', 'sh'],
+    ...[process.execPath, join(await stageAgent(), 'dist', 'main.js')],
+    ...['scan', '--ensemble', '--allow-degraded', '--profile=redis-cluster', '--ask=server,peers'],
+    `--members=${members.map(({ pod }) => pod.address)}`,
+    ...options,
+  ];
+  return (await runInPod(members[0], command, 60)) ?? '';
+}
+
+for (const { lost, indexes, write, withoutLogin, withLogin } of [
+  { lost: 'one replica', indexes: [5], write: /OK/, withoutLogin: 0, withLogin: 0 },
+  { lost: 'two replicas', indexes: [4, 5], write: /OK/, withoutLogin: 2, withLogin: 0 },
+  { lost: 'two masters', indexes: [1, 2], write: /CLUSTERDOWN/, withoutLogin: 2, withLogin: 1 },
+])
+  test(`scan needs evidence of a quorum after the loss of ${lost}`, { skip }, async (t) => {
+    const ensemble = await startCluster(t, 6);
+    for (const index of indexes) await getMember(ensemble, index).server.stop('SIGKILL');
+    const { redis } = ensemble.members[0];
+    await waitForReply(redis, 'CLUSTER NODES', new RegExp(`(?:,fail.*){${indexes.length}}`, 's'));
+    await waitForReply(redis, 'SET b 1', write);
+    assert.match(
+      await scanEnsemble(ensemble),
+      new RegExp(`of 6 members.*exit ${withoutLogin}$`, 's'),
+    );
+    assert.match(
+      await scanEnsemble(ensemble, ensemble.loginArgument),
+      new RegExp(`exit ${withLogin}$`),
+    );
+  });

@@ -45,12 +45,12 @@ function renderBlockedWrites({ report: { quorum }, runbookUrl }: PageState): Mar
 /**
  * Renders the health of the whole cluster. If this sidecar does not query the other sidecars
  * (`--ask peers`), an "unknown" result is hidden, because it is normal for a follower to have too
- * little data.
+ * little data. It is shown if the voters are unknown, because its text says how to find them out.
  */
 function renderEnsembleVerdict({ report, ensemble: { asked }, nowMs }: PageState): Markup {
   const { verdict } = report.ensemble;
-  if (getWarmUpPhase(report) === 'starting' || (!asked && verdict === 'unknown'))
-    return EMPTY_MARKUP;
+  const isUninformative = !asked && verdict === 'unknown' && !report.quorum.votersAssumed;
+  if (getWarmUpPhase(report) === 'starting' || isUninformative) return EMPTY_MARKUP;
   return markup`<p class="ensemble-verdict ${verdict}">${renderIcon(verdict)}<span><strong>Ensemble ${verdict}</strong> ${formatEnsembleHealthLine(report.ensemble, nowMs)}</span></p>`;
 }
 
