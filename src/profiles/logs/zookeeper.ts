@@ -222,7 +222,7 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       title: "the member's own DNS name does not resolve",
       cause:
         'The server cannot listen for peers because DNS does not know the name in its server.N line.',
-      remedy: CHECK_NAMES,
+      remedy: `Wait until the pod is a minute old, because DNS caches missing names. ${CHECK_NAMES}`,
     },
     {
       code: 'own-address-not-local',

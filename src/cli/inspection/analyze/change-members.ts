@@ -3,6 +3,7 @@ import { getStopRequirements } from '../../../collectors/server/stop-requirement
 import { hasRole } from '../../../problems/findings.ts';
 import type { RepairState } from '../../../problems/quorum-remedies.ts';
 import type { ChangeHistory } from '../collect/change-history.ts';
+import { isDnsError } from './causes/dns-causes.ts';
 import { findFailedDataServer, isContainerFailing } from './containers.ts';
 import {
   type AnalysisContext,
@@ -70,6 +71,12 @@ const START_GRACE_MS = {
   notListening: 120_000,
 };
 
+/**
+ * How long a new pod's name may fail to resolve. CoreDNS caches a missing name for up to 30 s and a JVM
+ * for another 10 s. A server that has exited then waits for the kubelet's back-off.
+ */
+const NEW_NAME_GRACE_MS = 60_000;
+
 /** A crash loop resets the time of the Ready condition, so that time no longer dates the failure. */
 const CRASH_LOOP_RESTARTS = 3;
 
@@ -90,7 +97,10 @@ export function classifyMembers(
     const unreadyMs = ready === false ? details.unreadyMs : null;
     const own = causes.filter((cause) => cause.members.includes(name));
     const hasServerWorked = hasWorkedSinceStart(member, pod?.serverAgeMs ?? null);
-    const state = determineState(member, context, own, pod?.serverAgeMs ?? details.unreadyMs);
+    const state = determineState(member, context, own, {
+      ageMs,
+      serverAgeMs: pod?.serverAgeMs ?? details.unreadyMs,
+    });
     return {
       name,
       ageMs,
@@ -184,7 +194,7 @@ function determineState(
   member: EvaluatedMember,
   context: AnalysisContext,
   causes: readonly DiagnosedProblem[],
-  serverAgeMs: number,
+  { ageMs, serverAgeMs }: { readonly ageMs: number | null; readonly serverAgeMs: number },
 ): ComparedMember['state'] {
   const { phase, details } = member;
   const hasCause = (code: string) => causes.some((cause) => cause.code === code);
@@ -196,8 +206,9 @@ function determineState(
   if (SERVING_FAULT_CODES.some(hasCause)) return 'failing';
   const inQuorum = isInQuorum(member);
   const isBlamed = causes.some(namesFault);
-  if (inQuorum === null) return isBlamed && member.ready === false ? 'blamed' : 'undecided';
   if (inQuorum && !isMissedByLeader(member, context.members)) return 'working';
+  if (mayAwaitDnsRecord(causes, ageMs)) return 'joining';
+  if (inQuorum === null) return isBlamed && member.ready === false ? 'blamed' : 'undecided';
   if (hasCrashed(member) || (isMemberDown(member) && causes.some(isConfirmedCause)))
     return 'failing';
   if (!isBlamed && !hasCause('hung') && isWaitingForPeers(member, context)) return 'undecided';
@@ -206,6 +217,13 @@ function determineState(
   // A pod that is old enough to be blamed for a fault is old enough to be compared.
   if (isBlamed) return 'blamed';
   return causes.some(isWarningOrCritical) ? 'joining' : 'undecided';
+}
+
+/** Any new pod can start before its name resolves, so that error alone is no evidence against a change. */
+function mayAwaitDnsRecord(causes: readonly DiagnosedProblem[], ageMs: number | null): boolean {
+  const faults = causes.filter(namesFault);
+  const isNew = ageMs !== null && ageMs < NEW_NAME_GRACE_MS;
+  return isNew && faults.length > 0 && faults.every(isDnsError);
 }
 
 /** Returns true if the problem is reported as a cause, and says more than that a member is out. */

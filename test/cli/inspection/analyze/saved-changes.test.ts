@@ -31,6 +31,43 @@ test('a pod that is old enough to be blamed is compared with the others', async 
   assert.match(summary, /zk-2 fails on a new revision \(changed: hostAliases/);
 });
 
+function failReads(pod: CollectedPod): CollectedPod {
+  const read = { kind: 'failed', reason: 'the container had not started' } as const;
+  const { server: _, ...withoutStatus } = pod;
+  return { ...withoutStatus, srvr: null, reads: [read, read] };
+}
+
+function addCrash(pod: CollectedPod): CollectedPod {
+  const details = pod.details ?? assert.fail();
+  const lastExit = { reason: 'Error', code: 14 };
+  const containers = details.containers.map((one) => ({ ...one, lastExit }));
+  return { ...pod, details: { ...details, containers } };
+}
+
+for (const [state, edit] of [
+  ['runs', (pod: CollectedPod) => pod],
+  ['could not be read', failReads],
+  ['has crashed', addCrash],
+] as const)
+  test(`a name that DNS may have cached as missing leads to no rollback if the server ${state}`, async (t) => {
+    async function advisesRollback(code: string, ageMs: number): Promise<boolean> {
+      const { causes } = await diagnoseSaved(
+        t,
+        'host-aliases',
+        (pod) => (pod.facts.name === 'zk-2' ? edit(logError(code)(pod)) : pod),
+        (history) => ({
+          ...history,
+          pods: history.pods.map((pod) => (pod.name === 'zk-2' ? { ...pod, ageMs } : pod)),
+        }),
+      );
+      assert.ok(causes.some(isChange));
+      return JSON.stringify(causes).includes('rollout undo');
+    }
+    assert.equal(await advisesRollback('own-name-unresolved', 30_000), false);
+    assert.equal(await advisesRollback('own-name-unresolved', 70_000), true);
+    assert.equal(await advisesRollback('heap-exhausted', 30_000), true);
+  });
+
 test('a new ConfigMap is checked before a file is repaired', async (t) => {
   const edit = logError('myid-not-in-server-list');
   const { summary, causes } = await diagnoseSaved(t, 'host-aliases', edit, editConfigMapOnly);
