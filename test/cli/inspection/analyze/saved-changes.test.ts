@@ -32,9 +32,12 @@ test('a pod that is old enough to be blamed is compared with the others', async 
 });
 
 function failReads(pod: CollectedPod): CollectedPod {
-  const read = { kind: 'failed', reason: 'the container had not started' } as const;
-  const { server: _, ...withoutStatus } = pod;
-  return { ...withoutStatus, srvr: null, reads: [read, read] };
+  const read = {
+    kind: 'failed',
+    why: 'unreadable',
+    reason: 'the container had not started',
+  } as const;
+  return { ...pod, server: null, srvr: null, reads: [read, read] };
 }
 
 function addCrash(pod: CollectedPod): CollectedPod {
