@@ -14,6 +14,7 @@ import type { DataAgreement } from '../../../quorum/stop/stop-facts.ts';
 import type { CollectedEnsembleData } from '../collect/collection.ts';
 import type { PortDifference } from '../collect/ports-in-use.ts';
 import { compareMemberData } from './causes/divergence-causes.ts';
+import { listNewPods } from './causes/dns-causes.ts';
 import { findSplitBrain } from './causes/membership-causes.ts';
 import { addStrategyPatch, findPodFailureCauses } from './causes/pod-causes.ts';
 import { blamePolicyForRejection } from './causes/policy-causes.ts';
@@ -130,6 +131,7 @@ export function analyzeEnsemble(evidence: ParsedEnsembleData): EnsembleAnalysis 
     isQuorumLost:
       ensemble?.verdict === 'broken' ||
       (!hasQuorum && (isQuorumLossReported(members) || members.every(isMemberDown))),
+    newPods: listNewPods(evidence.changes),
     hasPersistentVolumes: !hasPodWithoutVolume(evidence),
     voterList,
   };

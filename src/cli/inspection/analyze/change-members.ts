@@ -71,12 +71,6 @@ const START_GRACE_MS = {
   notListening: 120_000,
 };
 
-/**
- * How long a new pod's name may fail to resolve. CoreDNS caches a missing name for up to 30 s and a JVM
- * for another 10 s. A server that has exited then waits for the kubelet's back-off.
- */
-const NEW_NAME_GRACE_MS = 60_000;
-
 /** A crash loop resets the time of the Ready condition, so that time no longer dates the failure. */
 const CRASH_LOOP_RESTARTS = 3;
 
@@ -97,10 +91,7 @@ export function classifyMembers(
     const unreadyMs = ready === false ? details.unreadyMs : null;
     const own = causes.filter((cause) => cause.members.includes(name));
     const hasServerWorked = hasWorkedSinceStart(member, pod?.serverAgeMs ?? null);
-    const state = determineState(member, context, own, {
-      ageMs,
-      serverAgeMs: pod?.serverAgeMs ?? details.unreadyMs,
-    });
+    const state = determineState(member, context, own, pod?.serverAgeMs ?? details.unreadyMs);
     return {
       name,
       ageMs,
@@ -194,7 +185,7 @@ function determineState(
   member: EvaluatedMember,
   context: AnalysisContext,
   causes: readonly DiagnosedProblem[],
-  { ageMs, serverAgeMs }: { readonly ageMs: number | null; readonly serverAgeMs: number },
+  serverAgeMs: number,
 ): ComparedMember['state'] {
   const { phase, details } = member;
   const hasCause = (code: string) => causes.some((cause) => cause.code === code);
@@ -207,7 +198,8 @@ function determineState(
   const inQuorum = isInQuorum(member);
   const isBlamed = causes.some(namesFault);
   if (inQuorum && !isMissedByLeader(member, context.members)) return 'working';
-  if (mayAwaitDnsRecord(causes, ageMs)) return 'joining';
+  // Any new pod can start before its name resolves, so that error alone is no evidence against a change.
+  if (context.newPods?.has(member.name) && hasOnlyDnsErrors(causes)) return 'joining';
   if (inQuorum === null) return isBlamed && member.ready === false ? 'blamed' : 'undecided';
   if (hasCrashed(member) || (isMemberDown(member) && causes.some(isConfirmedCause)))
     return 'failing';
@@ -219,11 +211,9 @@ function determineState(
   return causes.some(isWarningOrCritical) ? 'joining' : 'undecided';
 }
 
-/** Any new pod can start before its name resolves, so that error alone is no evidence against a change. */
-function mayAwaitDnsRecord(causes: readonly DiagnosedProblem[], ageMs: number | null): boolean {
+function hasOnlyDnsErrors(causes: readonly DiagnosedProblem[]): boolean {
   const faults = causes.filter(namesFault);
-  const isNew = ageMs !== null && ageMs < NEW_NAME_GRACE_MS;
-  return isNew && faults.length > 0 && faults.every(isDnsError);
+  return faults.length > 0 && faults.every(isDnsError);
 }
 
 /** Returns true if the problem is reported as a cause, and says more than that a member is out. */

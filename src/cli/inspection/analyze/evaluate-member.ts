@@ -290,6 +290,8 @@ export interface AnalysisContext {
   readonly isQuorumLost: boolean;
   /** False if a pod is known to mount no storage that outlives it. */
   readonly hasPersistentVolumes: boolean;
+  /** The pods whose names DNS may still have cached as missing. */
+  readonly newPods?: ReadonlySet<string>;
   /** The list that defines the quorum. Null if it is unknown. */
   readonly voterList: VoterList | null;
 }

@@ -7,12 +7,12 @@ import { PROFILES } from '../../../../src/profiles/index.ts';
 import { diagnoseSaved } from './saved-diagnosis.ts';
 
 /** Replaces the logged error of zk-2, which is the failing pod. */
-function logError(code: string) {
+function logError(code: string, line = 'an error') {
   const signature = PROFILES.get('zookeeper')?.logs?.signatures.find((one) => one.code === code);
   assert.ok(signature);
   return (pod: CollectedPod): CollectedPod =>
     pod.facts.name === 'zk-2'
-      ? { ...pod, log: { state: 'out', match: { signature, lines: ['an error'] } } }
+      ? { ...pod, log: { state: 'out', match: { signature, lines: [line] } } }
       : pod;
 }
 
@@ -30,6 +30,13 @@ test('a pod that is old enough to be blamed is compared with the others', async 
   assert.equal(causes[0]?.code, 'revision-changed');
   assert.match(summary, /zk-2 fails on a new revision \(changed: hostAliases/);
 });
+
+function setPodAge(ageMs: number) {
+  return (history: ChangeHistory): ChangeHistory => ({
+    ...history,
+    pods: history.pods.map((pod) => (pod.name === 'zk-2' ? { ...pod, ageMs } : pod)),
+  });
+}
 
 function failReads(pod: CollectedPod): CollectedPod {
   const read = {
@@ -58,10 +65,7 @@ for (const [state, edit] of [
         t,
         'host-aliases',
         (pod) => (pod.facts.name === 'zk-2' ? edit(logError(code)(pod)) : pod),
-        (history) => ({
-          ...history,
-          pods: history.pods.map((pod) => (pod.name === 'zk-2' ? { ...pod, ageMs } : pod)),
-        }),
+        setPodAge(ageMs),
       );
       assert.ok(causes.some(isChange));
       return JSON.stringify(causes).includes('rollout undo');
@@ -70,6 +74,27 @@ for (const [state, edit] of [
     assert.equal(await advisesRollback('own-name-unresolved', 70_000), true);
     assert.equal(await advisesRollback('heap-exhausted', 30_000), true);
   });
+
+test('the unresolved name of a new pod is no evidence of a broken resolver', async (t) => {
+  async function diagnose(ageMs: number, lookup: 'unknown' | 'failed'): Promise<boolean[]> {
+    const line = 'Exception while listening to address zk-2.zk-hs/<unresolved>:3888';
+    const resolver = { lookup, hasClusterDns: true, ownSettings: null };
+    const { causes } = await diagnoseSaved(
+      t,
+      'host-aliases',
+      (pod) =>
+        logError(
+          'own-name-unresolved',
+          line,
+        )({ ...pod, details: { ...(pod.details ?? assert.fail()), resolver } }),
+      setPodAge(ageMs),
+    );
+    return ['dns-unavailable', 'rollout undo'].map((text) => JSON.stringify(causes).includes(text));
+  }
+  assert.deepEqual(await diagnose(30_000, 'unknown'), [false, false]);
+  assert.deepEqual(await diagnose(70_000, 'unknown'), [true, true]);
+  assert.deepEqual(await diagnose(30_000, 'failed'), [true, true]);
+});
 
 test('a new ConfigMap is checked before a file is repaired', async (t) => {
   const edit = logError('myid-not-in-server-list');

@@ -3,6 +3,7 @@
 import { formatRemedy } from '../../../../problems/cause-remedies.ts';
 import { REPLACE_POD_ADVICE } from '../../../../problems/remedy.ts';
 import { joinWithAnd } from '../../../../util/terminal.ts';
+import type { ChangeHistory } from '../../collect/change-history.ts';
 import {
   type CauseContext,
   createDiagnosedProblem,
@@ -12,6 +13,17 @@ import {
 import { collectMembers } from '../ranking.ts';
 import type { DiagnosedProblem } from '../schema.ts';
 import { describeStrategyPatch } from './pod-causes.ts';
+
+/**
+ * How long a new pod's name may fail to resolve. CoreDNS caches a missing name for up to 30 s and a JVM
+ * for another 10 s. A server that has exited then waits for the kubelet's back-off.
+ */
+const NEW_NAME_GRACE_MS = 60_000;
+
+export function listNewPods(history: ChangeHistory | undefined): ReadonlySet<string> {
+  const pods = history?.pods.filter(({ ageMs }) => ageMs !== null && ageMs < NEW_NAME_GRACE_MS);
+  return new Set(pods?.map(({ name }) => name));
+}
 
 export function isDnsError({ code }: Pick<DiagnosedProblem, 'code'>): boolean {
   return code === 'own-name-unresolved' || code === 'peer-name-unresolved';
@@ -111,7 +123,9 @@ function hasFailingResolver({ log, details }: EvaluatedMember, sources: CauseCon
   );
   return (
     findNamingMistakes(sources).length === 0 &&
-    sources.members.some((peer) => hosts.some((host) => isPublishedAs(peer, host)))
+    sources.members
+      .filter(({ name }) => !sources.newPods?.has(name))
+      .some((peer) => hosts.some((host) => isPublishedAs(peer, host)))
   );
 }
 
