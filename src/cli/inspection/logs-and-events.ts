@@ -4,9 +4,10 @@ import { getStopRequirements } from '../../collectors/server/stop-requirements.t
 import type { Profile } from '../../model/profile.ts';
 import type { Kubectl } from '../kubernetes/kubectl.ts';
 import type { PodObject } from '../kubernetes/objects.ts';
-import { isDnsError } from './analyze/causes/dns-causes.ts';
+import { isDnsError, isNewPod } from './analyze/causes/dns-causes.ts';
 import { isPodFailureEvent } from './analyze/causes/event-causes.ts';
 import { findBlockingContainer, findFailedDataServer } from './analyze/containers.ts';
+import { getAgeMs } from './collect/changes.ts';
 import type {
   CollectedEnsembleData,
   CollectedPod,
@@ -48,6 +49,11 @@ export async function addLogsAndEvents(
   profile: Profile,
 ): Promise<CollectedEnsembleData> {
   const gaps = new Set<string>();
+  const newPods = new Set(
+    located.pods
+      .filter(({ metadata }) => isNewPod(getAgeMs(collection.at, metadata.creationTimestamp)))
+      .map(({ metadata }) => metadata.name),
+  );
   let hasClusterDns: Promise<boolean | null> | undefined;
 
   async function checkResolver(
@@ -56,16 +62,20 @@ export async function addLogsAndEvents(
   ): Promise<ResolverState | null> {
     const { name } = pod.metadata;
     const server = containers.find(({ role, isRunning }) => role === 'server' && isRunning);
-    // A pod's own name is in its /etc/hosts, and a ready pod has been published for a while.
-    const dnsName = collection.pods.find(
-      ({ facts }) => facts.name !== name && facts.ready && facts.dnsName,
-    )?.facts.dnsName;
+    // A pod's own name is in its /etc/hosts, so only a peer's name tests the resolver.
+    const peers = collection.pods
+      .map(({ facts }) => facts)
+      .filter((peer) => peer.name !== name && peer.ready && peer.dnsName);
+    const established = peers.find((peer) => !newPods.has(peer.name));
+    const dnsName = (established ?? peers[0])?.dnsName;
     hasClusterDns ??= checkClusterDns(kubectl);
+    const lookup =
+      server && dnsName
+        ? await lookUpInContainer(kubelets.getClient(pod), name, server.name, dnsName)
+        : 'unknown';
     return {
-      lookup:
-        server && dnsName
-          ? await lookUpInContainer(kubelets.getClient(pod), name, server.name, dnsName)
-          : 'unknown',
+      // A working resolver may not know a new pod's name yet.
+      lookup: lookup === 'failed' && established === undefined ? 'unknown' : lookup,
       hasClusterDns: await hasClusterDns,
       ownSettings: describeOwnDnsSettings(pod),
     };

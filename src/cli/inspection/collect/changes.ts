@@ -28,6 +28,11 @@ import { listSpecDifferences } from './spec-differences.ts';
 
 const MAX_COMPARED_REVISIONS = 6;
 
+export function getAgeMs(now: string, time: string | null | undefined): number | null {
+  const ageMs = Date.parse(now) - Date.parse(time ?? '');
+  return Number.isNaN(ageMs) ? null : ageMs;
+}
+
 export async function fetchChangeHistory(
   kubectl: Kubectl,
   located: EnsembleKubernetesObjects,
@@ -39,10 +44,6 @@ export async function fetchChangeHistory(
     fetchRevisions(kubectl, set, reportGap),
     fetchRewrittenConfigMaps(kubectl, located, reportGap),
   ]);
-  const getAgeMs = (time: string | null | undefined): number | null => {
-    const ageMs = Date.parse(at) - Date.parse(time ?? '');
-    return Number.isNaN(ageMs) ? null : ageMs;
-  };
   return {
     set: set && {
       name: set.metadata.name,
@@ -56,19 +57,22 @@ export async function fetchChangeHistory(
     pods: pods.slice(0, MAX_HISTORY_ITEMS).map((pod) => ({
       name: pod.metadata.name,
       revision: getRevision(pod),
-      ageMs: getAgeMs(pod.metadata.creationTimestamp),
-      serverAgeMs: getAgeMs(findServerStart(pod, profileName) ?? pod.metadata.creationTimestamp),
+      ageMs: getAgeMs(at, pod.metadata.creationTimestamp),
+      serverAgeMs: getAgeMs(
+        at,
+        findServerStart(pod, profileName) ?? pod.metadata.creationTimestamp,
+      ),
       uniqueFields: listUniqueFields(pod, pods),
     })),
     revisions: revisions.map((one) => ({
       name: one.metadata.name,
       number: one.revision,
-      ageMs: getAgeMs(findLastWrite(one)),
+      ageMs: getAgeMs(at, findLastWrite(one)),
     })),
     comparisons: compareRevisions(located, revisions),
     configMaps: configMaps.flatMap((map) => {
       const { name } = map.metadata;
-      const ageMs = getAgeMs(findLastWrite(map));
+      const ageMs = getAgeMs(at, findLastWrite(map));
       const users = pods
         .filter((pod) => listConfigMapNames(pod).includes(name))
         .map(({ metadata }) => metadata.name);

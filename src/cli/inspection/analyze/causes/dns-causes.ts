@@ -20,8 +20,12 @@ import { describeStrategyPatch } from './pod-causes.ts';
  */
 const NEW_NAME_GRACE_MS = 60_000;
 
+export function isNewPod(ageMs: number | null): boolean {
+  return ageMs !== null && ageMs < NEW_NAME_GRACE_MS;
+}
+
 export function listNewPods(history: ChangeHistory | undefined): ReadonlySet<string> {
-  const pods = history?.pods.filter(({ ageMs }) => ageMs !== null && ageMs < NEW_NAME_GRACE_MS);
+  const pods = history?.pods.filter(({ ageMs }) => isNewPod(ageMs));
   return new Set(pods?.map(({ name }) => name));
 }
 

@@ -329,7 +329,8 @@ test('no advice about myid or data is given if the pods share their data volume'
   }
 });
 
-test('a lookup in the container confirms or rules out a fault of the resolver', async () => {
+/** Diagnoses a first pod with DNS errors. The pods with the given ordinals were created 10 s ago. */
+function diagnoseLookup(getentExitCode: number, newOrdinals: readonly number[] = []) {
   const endpointslices = [
     {
       ...createSlice('zookeeper-headless', []),
@@ -339,20 +340,43 @@ test('a lookup in the container confirms or rules out a fault of the resolver', 
       })),
     },
   ];
-  const diagnose = (getentExitCode: number) =>
-    diagnoseAsJson(
-      withPod(withObjects(breakFirstPod({}), { endpointslices }), 'zookeeper-0', {
-        log: readLogFixture('peer-name-unresolved'),
-        getentExitCode,
-      }),
-    );
-  const failed = await diagnose(2);
+  const cluster = withPods(breakFirstPod({}), (at) => ({
+    metadata: {
+      name: `zookeeper-${at}`,
+      namespace: 'zk',
+      labels: LABELS,
+      ownerReferences: [{ kind: 'StatefulSet', name: 'zookeeper', controller: true }],
+      creationTimestamp: newOrdinals.includes(at) ? '2026-11-25T23:59:50Z' : '2026-11-25T23:58:00Z',
+    },
+  }));
+  return diagnoseAsJson(
+    withPod(withObjects(cluster, { endpointslices }), 'zookeeper-0', {
+      log: readLogFixture('peer-name-unresolved'),
+      getentExitCode,
+    }),
+  );
+}
+
+test('a lookup in the container confirms or rules out a fault of the resolver', async () => {
+  const failed = await diagnoseLookup(2);
   assert.deepEqual(
     [failed.codes[0], failed.causes[0]?.certainty],
     ['dns-unavailable', 'confirmed'],
   );
   assert.ok(failed.calls.some((call) => call.endsWith('zookeeper-1.zookeeper-headless.zk.svc')));
-  assert.ok(!(await diagnose(0)).codes.includes('dns-unavailable'));
+  assert.ok(!(await diagnoseLookup(0)).codes.includes('dns-unavailable'));
+});
+
+test('the lookup prefers the name of a peer that DNS has had time to publish', async () => {
+  const { codes, calls } = await diagnoseLookup(2, [1]);
+  assert.equal(codes[0], 'dns-unavailable');
+  assert.ok(calls.some((call) => call.endsWith('zookeeper-2.zookeeper-headless.zk.svc')));
+});
+
+test("a failed lookup of a new pod's name is no evidence of a broken resolver", async () => {
+  const { codes, exitCode } = await diagnoseLookup(2, [0, 1, 2]);
+  assert.ok(!codes.includes('dns-unavailable'));
+  assert.equal(exitCode, 1);
 });
 
 test('a DNS Service without a ready pod is named', async () => {
