@@ -7,16 +7,16 @@
  * each file in that folder, which must exist.
  */
 
-import { type ChildProcess, spawn } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fetchTools } from '../deploy/tools.ts';
 import { extractFailureReport } from '../runner/failure-report.ts';
+import { startTestFile } from '../runner/file-process.ts';
 import { runInLanes } from '../runner/lanes.ts';
 import { getSummaryPath, listReporterOptions, recordSkip } from '../runner/summary.ts';
-import { waitForExit } from '../support/programs.ts';
 import type { CaseResult } from './harness/case.ts';
 import { createProvider, type Extra, PROVIDERS, type Provider } from './harness/providers.ts';
 import { findNodeObstacle } from './local-node.ts';
@@ -142,17 +142,13 @@ async function runFile(
       ? ['--test', '--test-reporter=spec']
       : listReporterOptions(getSummaryPath(options.summaries, file));
   const runner = [...reporters, join(SCENARIOS, file)];
-  const [program = '', ...args] = [...within, process.execPath, '--import', 'tsx', ...runner];
+  const command = [...within, process.execPath, '--import', 'tsx', ...runner];
   if (interrupted) return 'The run was interrupted.';
   console.log(`\n== ${file}`);
-  const child = spawn(program, args, {
-    stdio: ['ignore', 'pipe', 'pipe'],
-    env: {
-      ...process.env,
-      QUORUM_CLUSTER_RESULTS: results,
-      QUORUM_CLUSTER_DISPOSABLE: options.provider === 'none' ? '0' : '1',
-      QUORUM_CLUSTER_QUICK: options.quick ? '1' : '0',
-    },
+  const { child, ended } = startTestFile(command, {
+    QUORUM_CLUSTER_RESULTS: results,
+    QUORUM_CLUSTER_DISPOSABLE: options.provider === 'none' ? '0' : '1',
+    QUORUM_CLUSTER_QUICK: options.quick ? '1' : '0',
   });
   children.add(child);
   const prefix = file.replace('.test.ts', '');
@@ -162,7 +158,7 @@ async function runFile(
       printed.push(line);
       console.log(`${prefix} | ${line}`);
     });
-  const code = await waitForExit(child);
+  const code = await ended;
   children.delete(child);
   return code === 0 ? null : extractFailureReport(printed.join('\n'));
 }

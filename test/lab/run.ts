@@ -11,15 +11,15 @@
  *   --summaries=DIR   keep the summary of each file in this folder, which must exist
  */
 
-import { type ChildProcess, spawn } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { extractFailureReport } from '../runner/failure-report.ts';
+import { startTestFile } from '../runner/file-process.ts';
 import { runInLanes } from '../runner/lanes.ts';
 import { type FileResult, retryMissedDeadlines } from '../runner/retries.ts';
 import { getSummaryPath, listReporterOptions, readSummary } from '../runner/summary.ts';
-import { waitForExit } from '../support/programs.ts';
 import { buildIsolationPrefix } from './harness/isolation.ts';
 import { formatOutcomes, readResults } from './harness/results.ts';
 import { SCENARIOS, selectLabFiles } from './selection.ts';
@@ -65,11 +65,10 @@ async function runFile(name: string): Promise<FileResult> {
   const summaryPath = getSummaryPath(options.summaries ?? results, name);
   for (const file of [outcomes, summaryPath]) rmSync(file, { force: true });
   const argv = ['--import', 'tsx', ...listReporterOptions(summaryPath), join(SCENARIOS, name)];
-  const [program = '', ...args] = [...isolationPrefix, process.execPath, ...argv];
   const startedMs = performance.now();
-  const child = spawn(program, args, {
-    stdio: ['inherit', 'pipe', 'pipe'],
-    env: { ...process.env, ...Object.fromEntries(passedOn), QUORUM_LAB_RESULTS: outcomes },
+  const { child, ended } = startTestFile([...isolationPrefix, process.execPath, ...argv], {
+    ...Object.fromEntries(passedOn),
+    QUORUM_LAB_RESULTS: outcomes,
   });
   children.add(child);
   let printed = '';
@@ -79,7 +78,7 @@ async function runFile(name: string): Promise<FileResult> {
       if (isOnlyFile) process.stdout.write(text);
     });
   }
-  const code = await waitForExit(child);
+  const code = await ended;
   children.delete(child);
   const seconds = Math.round((performance.now() - startedMs) / 1000);
   console.log(`\n== ${name} (${seconds} s)\n${isOnlyFile ? '' : printed.trimEnd()}`);

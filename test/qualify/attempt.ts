@@ -3,10 +3,10 @@ import { spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { closeSync, mkdirSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { killMarkedProcesses, listMarkedProcesses } from '../runner/marked-processes.ts';
 import { waitForExit } from '../support/programs.ts';
 import type { Check } from './check.ts';
 import { appendEntry, type Ended, readJournal, type Verdict } from './journal.ts';
-import { killMarkedProcesses, listMarkedProcesses, MARKER_VARIABLE } from './processes.ts';
 
 /** No check needs this long, so one that hangs does not hold up an unattended run for ever. */
 const TIMEOUT_HOURS = 4;
@@ -78,5 +78,5 @@ function buildEnvironment(marker: string): NodeJS.ProcessEnv {
   const kept = Object.entries(process.env).filter(
     ([name]) => name === 'QUORUM_CLUSTER_CACHE' || !/^(?:QUORUM_|CI$|NODE_TEST_)/.test(name),
   );
-  return { ...Object.fromEntries(kept), [MARKER_VARIABLE]: marker };
+  return { ...Object.fromEntries(kept), QUORUM_QUALIFY_ATTEMPT: marker };
 }

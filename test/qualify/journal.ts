@@ -15,7 +15,7 @@ const attempt = {
 
 const entrySchema = z.discriminatedUnion('event', [
   /** Every process of the attempt has `marker` in its environment. */
-  z.object({ event: z.literal('started'), ...attempt, marker: z.string() }),
+  z.object({ event: z.literal('started'), ...attempt, marker: z.uuid() }),
   z.object({
     event: z.literal('ended'),
     ...attempt,

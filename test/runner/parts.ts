@@ -72,6 +72,7 @@ export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
         // This file starts many shells, which is slow from a large shared process.
         'commands/completion.test.ts',
         'runner/ci.test.ts',
+        'runner/file-process.test.ts',
         'qualify/resume.test.ts',
         'sockets/source-parity.test.ts',
         'sockets/live.test.ts',
