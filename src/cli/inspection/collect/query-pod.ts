@@ -204,7 +204,7 @@ async function queryServer(query: PodQuery): Promise<ServerResponses> {
   // fault may be in `kubectl port-forward`.
   const remedy = advice?.replace(/^[A-Z]/, (letter) => letter.toLowerCase()) ?? null;
   const hint = state === 'unauthorized' ? `; ${remedy ?? SET_LOGIN}` : '';
-  const gap = classifyStatusGap(server.status, serverClient, remedy);
+  const gap = classifyStatusGap(server.status, serverClient, remedy, hadAnswered === true);
   // Any response shows that the port-forward has reached the server.
   const isUnanswered = state === 'unknown' && gap.kind !== 'failed' && gap.kind !== 'unavailable';
   const address = isUnanswered
@@ -230,10 +230,15 @@ function classifyStatusGap(
   { state, reason, unsupportedRemedy, isGarbled, isLoginRejected }: ServerStatus,
   client: HttpClientConfig | undefined,
   remedy: string | null,
+  hadAnswered: boolean,
 ): NonNullable<CollectedPod['statusGap']> {
   const cause = reason ?? 'the response was not understood';
   if (unsupportedRemedy !== undefined) return { kind: 'unavailable', reason: cause };
-  if (state === 'unresponsive' || isGarbled) return { kind: 'failed', reason: cause };
+  // A previous answer shows that the login and the TLS settings work. A later request can still
+  // fail, because `kubectl port-forward` exits as soon as the pod resets one connection.
+  const isInterrupted = hadAnswered && state === 'unknown' && !isLoginRejected;
+  if (state === 'unresponsive' || isGarbled || isInterrupted)
+    return { kind: 'failed', reason: cause };
   return {
     kind: client === undefined ? 'wants-credentials' : 'rejected',
     reason: `${cause}; ${remedy ?? `if the server needs a login or TLS, ${SET_LOGIN}`}`,

@@ -1,18 +1,42 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { queryPodStatusEndpoints } from '../../../../src/cli/inspection/collect/query-pod.ts';
+import type { DataCollectionDependencies } from '../../../../src/cli/inspection/collect/read-pod.ts';
 import { parsePods } from '../../../../src/cli/kubernetes/objects.ts';
+import type { Profile } from '../../../../src/model/profile.ts';
 import { cassandra } from '../../../../src/profiles/cassandra.ts';
+import { zookeeper } from '../../../../src/profiles/zookeeper.ts';
 import {
   createGossipRow,
   encodeRows,
   OWN_ROW,
   serveNode,
 } from '../../../collectors/cassandra/fake-node.ts';
+import { startHostileServer } from '../../../collectors/hostile-server.ts';
 import { serveTcp } from '../../../collectors/server/fake-servers.ts';
 import { createProcessDependencies, pod } from '../fake-cluster.ts';
+
+function queryPort(
+  profile: Profile,
+  port: number,
+  overrides: Partial<DataCollectionDependencies> = {},
+) {
+  const [member] = parsePods([pod('member-0', '10.0.0.1')]);
+  assert.ok(member);
+  const dependencies = createProcessDependencies('false');
+  return queryPodStatusEndpoints({
+    ...dependencies,
+    ...overrides,
+    kubectl: { ...dependencies.kubectl, forward: async () => ({ port, close() {} }) },
+    serverClient: undefined,
+    pod: member,
+    sockets: { kind: 'failed', why: 'unreadable', reason: 'the sockets were not read' },
+    profile,
+  });
+}
 
 /** Queries a node that hangs from the start, or from the pause after its first status. */
 async function queryHangingNode(t: TestContext, answersFirst: boolean) {
@@ -32,22 +56,13 @@ async function queryHangingNode(t: TestContext, answersFirst: boolean) {
     answering.push(socket);
     socket.pipe(connect(nodePort, '127.0.0.1')).pipe(socket);
   });
-  const [member] = parsePods([pod('cassandra-0', '10.0.0.1')]);
-  assert.ok(member);
-  const dependencies = createProcessDependencies('false');
-  const { server, hadAnswered } = await queryPodStatusEndpoints({
-    ...dependencies,
-    kubectl: { ...dependencies.kubectl, forward: async () => ({ port, close() {} }) },
+  const { server, hadAnswered } = await queryPort(cassandra, port, {
     clock: () => readings * 1_000,
     async delay() {
       if (readings < 2) return;
       isHanging = true;
       for (const socket of answering.splice(0)) await once(socket.end(), 'close');
     },
-    serverClient: undefined,
-    pod: member,
-    sockets: { kind: 'failed', why: 'unreadable', reason: 'the sockets were not read' },
-    profile: cassandra,
   });
   return { state: server?.status.state, hadAnswered };
 }
@@ -57,4 +72,29 @@ test('an inspection records whether a hanging server had returned its status', a
     { state: 'unresponsive', hadAnswered: true },
     { state: 'unresponsive', hadAnswered: undefined },
   ]);
+});
+
+const LEADER = readFileSync(new URL('../../../fixtures/srvr/leader.txt', import.meta.url));
+
+for (const code of ['ECONNREFUSED', 'ECONNRESET']) {
+  test(`${code} after a status leaves the status unknown, and is not blamed on a login`, async (t) => {
+    let isLost = false;
+    const forward = await startHostileServer((socket) =>
+      socket.once('data', () => (isLost ? socket.resetAndDestroy() : socket.end(LEADER))),
+    );
+    t.after(() => forward.close());
+    const { server, statusGap } = await queryPort(zookeeper, forward.port, {
+      async delay() {
+        isLost = true;
+        if (code === 'ECONNREFUSED') await forward.close();
+      },
+    });
+    assert.equal(server, null);
+    assert.deepEqual(statusGap, { kind: 'failed', reason: `the request failed with ${code}` });
+  });
+}
+
+test('a server that resets the first request may need a login or TLS', async (t) => {
+  const port = await serveTcp(t, (socket) => socket.once('data', () => socket.resetAndDestroy()));
+  assert.equal((await queryPort(zookeeper, port)).statusGap?.kind, 'wants-credentials');
 });
