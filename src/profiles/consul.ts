@@ -30,7 +30,7 @@ export const consul: Profile = {
     memberList: 'retry_join or, in a running cluster, consul operator raft list-peers',
     ...DEFAULT_TROUBLESHOOTING_HINTS,
     staleAddress:
-      'Run consul operator raft list-peers to see the stored addresses. Consul updates an address when the server rejoins with the same node ID.',
+      'Run consul operator raft list-peers -stale to see the stored addresses. Consul updates an address when the server rejoins with the same node ID.',
     givesUp: 'after an election timeout without a heartbeat (1 to 2 s, times raft_multiplier)',
     withoutQuorum:
       'Consul has no leader: it refuses writes and consistent reads; stale reads and DNS keep working.',

@@ -109,7 +109,8 @@ export const elasticsearch: Profile = {
     listenEverywhere: 'network.host: 0.0.0.0 or _site_ in elasticsearch.yml',
     memberList: 'discovery.seed_hosts and cluster.initial_master_nodes in elasticsearch.yml',
     ...DEFAULT_TROUBLESHOOTING_HINTS,
-    staleAddress: 'Java caches the old address for es.networkaddress.cache.ttl (60 s by default).',
+    staleAddress:
+      "Wait until Java's cache of the old address has expired (es.networkaddress.cache.ttl, 60 s by default).",
     givesUp: 'after three failed checks of 10 s each (cluster.fault_detection)',
     withoutQuorum: 'Elasticsearch has no elected master: it refuses writes and changes to indices.',
     acceptWorkAgain: formatOutageRemedies('disk-watermark', 'cluster-read-only'),

@@ -35,7 +35,7 @@ export const etcd: Profile = {
     memberList: '--initial-cluster, later etcdctl member list',
     ...DEFAULT_TROUBLESHOOTING_HINTS,
     staleAddress:
-      'If a peer URL contains an IP address, replace it with a DNS name: etcdctl member update ID --peer-urls=https://NAME:2380.',
+      'If a peer URL contains an IP address, replace it with a DNS name while the cluster has a quorum: etcdctl member update ID --peer-urls=https://NAME:2380.',
     givesUp: 'after its election timeout (--election-timeout, 1 s by default)',
     acceptWorkAgain: formatOutageRemedies('database-full'),
     withoutQuorum: 'etcd refuses writes and linearizable reads.',

@@ -32,7 +32,7 @@ export const vault: Profile = {
       'retry_join in the storage "raft" block or, in a running cluster, vault operator raft list-peers',
     ...DEFAULT_TROUBLESHOOTING_HINTS,
     staleAddress:
-      "Run vault operator raft list-peers to see the stored addresses. Use the pod's DNS name in cluster_addr, so that the entry survives an address change.",
+      "Use the pod's DNS name in cluster_addr, so that the stored address survives the replacement of a pod. While Vault has an active node, vault operator raft list-peers shows the stored addresses.",
     givesUp:
       'after an election timeout without a heartbeat (a few seconds, multiplied by performance_multiplier)',
     withoutQuorum: 'Vault has no active node: every request that needs storage fails.',

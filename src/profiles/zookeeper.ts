@@ -36,7 +36,8 @@ export const zookeeper: Profile = {
     memberListChanges:
       'use --ask server, or set --members-file to zoo.cfg, if the ensemble uses dynamic reconfiguration',
     resolvesNames: 'it resolves names again when it redials',
-    staleAddress: 'Java caches the old address for networkaddress.cache.ttl (30 s by default).',
+    staleAddress:
+      "Wait until Java's cache of the old address has expired (networkaddress.cache.ttl, 30 s by default).",
     givesUp: 'after syncLimit ticks',
     discardData: 'move version-2 in its dataDir and dataLogDir to a backup folder, and keep myid',
     readinessCheck:
