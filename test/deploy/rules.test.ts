@@ -103,9 +103,9 @@ test('no alert fires for a healthy ensemble behind a mesh that closes idle conne
 test('each page is short, and reads no other alert', () => {
   for (const { alert, expr, annotations } of pages) {
     // vmalert sees a record late. QuorumTwoLeaders therefore has one proof for each of three gauges,
-    // and two rules of QuorumLost read the ready replicas themselves.
+    // and excludes absent members from both of its counts. Two rules of QuorumLost read the ready replicas themselves.
     const allowance = expr.includes('kube_statefulset_status_replicas_ready') ? 500 : 0;
-    const maxLength = alert === 'QuorumTwoLeaders' ? 1200 : 900 + allowance;
+    const maxLength = alert === 'QuorumTwoLeaders' ? 1700 : 900 + allowance;
     assert.ok(expr.length < maxLength, `${alert} has an expression of ${expr.length} characters`);
     assert.ok(annotations.description.length < 700, alert);
   }
