@@ -136,6 +136,9 @@ groups:
       # A member counts if it was a writer in a sample at least a minute ago, in all samples since, and in one of the
       # last 35 seconds. Two such members overlapped for at least 25 seconds, which is longer than a planned failover
       # of a primary takes.
+      # - A member does not count if it was unreachable during those 25 seconds, or if its sidecar has restarted
+      #   since the first sample. A master that returns after a reboot is a primary until it is demoted seconds
+      #   later.
       # - The first count is for systems with one writer. Sidecars before 0.7.0 report only leaders, and a hung
       #   former leader is out of the quorum.
       # - The second count is for Sentinels that monitor several groups. The value of the gauge identifies the
@@ -146,18 +149,22 @@ groups:
         expr: |-
           max_over_time((
             count by (cluster, namespace, ensemble, statefulset) (group by (cluster, namespace, ensemble, statefulset, pod, instance) (
-              last_over_time(quorum_probe_primary[1m] offset 1m)
+              (last_over_time(quorum_probe_primary[1m] offset 1m)
                 == min_over_time(quorum_probe_primary[1m])
                 == last_over_time(quorum_probe_primary[35s]) > 0
               or last_over_time(quorum_probe_member_role{role="leader"}[1m] offset 1m)
                 == min_over_time(quorum_probe_member_role{role="leader"}[1m])
                 == last_over_time(quorum_probe_member_role{role="leader"}[35s]) > 0
-                unless ignoring (role) (last_over_time(quorum_probe_primary[1m]) or min_over_time(quorum_probe_in_quorum[1m]) == 0)
+                unless ignoring (role) (last_over_time(quorum_probe_primary[1m]) or min_over_time(quorum_probe_in_quorum[1m]) == 0))
+              unless ignoring (role) ((max_over_time(up{job="quorum-probe"}[25s] offset 35s) or up{job="quorum-probe"} offset 35s) == 0
+                or last_over_time(process_start_time_seconds{job="quorum-probe"}[1m] offset 1m) != last_over_time(process_start_time_seconds{job="quorum-probe"}[1m]))
             )) > 1
             or max by (cluster, namespace, ensemble, statefulset) (count_values without (pod, instance) ("primary_group", max by (cluster, namespace, ensemble, statefulset, pod, instance) (
               last_over_time(quorum_probe_primary_group[1m] offset 1m)
                 == min_over_time(quorum_probe_primary_group[1m])
                 == last_over_time(quorum_probe_primary_group[35s]) > 0
+              unless ((max_over_time(up{job="quorum-probe"}[25s] offset 35s) or up{job="quorum-probe"} offset 35s) == 0
+                or last_over_time(process_start_time_seconds{job="quorum-probe"}[1m] offset 1m) != last_over_time(process_start_time_seconds{job="quorum-probe"}[1m]))
             ))) > 1
           )[1m:5s])
           or on (cluster, namespace, ensemble, statefulset) cluster_namespace_ensemble:concurrent_writers:count
@@ -323,18 +330,22 @@ groups:
       - record: cluster_namespace_ensemble:concurrent_writers:count
         expr: |-
           count by (cluster, namespace, ensemble, statefulset) (group by (cluster, namespace, ensemble, statefulset, pod, instance) (
-            last_over_time(quorum_probe_primary[3m] offset 3m)
+            (last_over_time(quorum_probe_primary[3m] offset 3m)
               == min_over_time(quorum_probe_primary[3m])
               == last_over_time(quorum_probe_primary[125s]) > 0
             or last_over_time(quorum_probe_member_role{role="leader"}[3m] offset 3m)
               == min_over_time(quorum_probe_member_role{role="leader"}[3m])
               == last_over_time(quorum_probe_member_role{role="leader"}[125s]) > 0
-              unless ignoring (role) (last_over_time(quorum_probe_primary[3m]) or min_over_time(quorum_probe_in_quorum[3m]) == 0)
+              unless ignoring (role) (last_over_time(quorum_probe_primary[3m]) or min_over_time(quorum_probe_in_quorum[3m]) == 0))
+            unless ignoring (role) ((max_over_time(up{job="quorum-probe"}[55s] offset 125s) or up{job="quorum-probe"} offset 125s) == 0
+              or last_over_time(process_start_time_seconds{job="quorum-probe"}[3m] offset 3m) != last_over_time(process_start_time_seconds{job="quorum-probe"}[3m]))
           )) > 1
           or max by (cluster, namespace, ensemble, statefulset) (count_values without (pod, instance) ("primary_group", max by (cluster, namespace, ensemble, statefulset, pod, instance) (
             last_over_time(quorum_probe_primary_group[3m] offset 3m)
               == min_over_time(quorum_probe_primary_group[3m])
               == last_over_time(quorum_probe_primary_group[125s]) > 0
+            unless ((max_over_time(up{job="quorum-probe"}[55s] offset 125s) or up{job="quorum-probe"} offset 125s) == 0
+              or last_over_time(process_start_time_seconds{job="quorum-probe"}[3m] offset 3m) != last_over_time(process_start_time_seconds{job="quorum-probe"}[3m]))
           ))) > 1
   - name: quorum-probe.ensemble
     rules:

@@ -37,6 +37,7 @@ function buildTwoLeadersAlert(context: AlertContext): OutagePage {
     comment: [
       'Several members have acted as the only writer at the same time: leaders, standalone servers or primaries. Their last samples alone do not prove that, because a former writer keeps its sample until its next scrape, and even longer if its pod is replaced.',
       'A member counts if it was a writer in a sample at least a minute ago, in all samples since, and in one of the last 35 seconds. Two such members overlapped for at least 25 seconds, which is longer than a planned failover of a primary takes.',
+      '- A member does not count if it was unreachable during those 25 seconds, or if its sidecar has restarted since the first sample. A master that returns after a reboot is a primary until it is demoted seconds later.',
       '- The first count is for systems with one writer. Sidecars before 0.7.0 report only leaders, and a hung former leader is out of the quorum.',
       '- The second count is for Sentinels that monitor several groups. The value of the gauge identifies the group.',
       '- With scrapes every minute, both members have a recent sample only for a few seconds, which the subquery finds.',

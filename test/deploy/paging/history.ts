@@ -15,8 +15,11 @@ export interface Member {
   readonly isOnlyVoter?: boolean;
 }
 
-/** A pod that is `gone` is no target. It returns with a new address and a new sidecar. */
-export type Pod = Member | 'unreached' | 'gone';
+/**
+ * A pod that is `gone` is no target. It returns with a new address and a new sidecar. A host that is
+ * `rebooting` stays a target whose scrapes fail, and returns with its old address and a new sidecar.
+ */
+export type Pod = Member | 'unreached' | 'rebooting' | 'gone';
 
 export interface State {
   readonly pods: readonly Pod[];

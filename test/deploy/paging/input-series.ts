@@ -61,11 +61,13 @@ export function buildInputSeries(
   };
   const sidecars = alignment.offsetSeconds.flatMap((offset, index) => {
     const targets = simulatePod(history, index, stack.releases?.[index] ?? 'current');
+    const missing = stack.fixedTargets === 'static' ? { address: 0, samples: null } : null;
     return scrape(offset, (second, count) => {
-      const target = targets[second];
+      const target = targets[second] ?? missing;
       if (!target) return {};
+      const address = stack.fixedTargets === undefined ? target.address : 0;
       const isFailed = !target.samples || (stack.failsEveryFourthScrape && count % 4 === 3);
-      const labels = `job="quorum-probe",namespace="${namespace}",ensemble="db",statefulset="db",pod="db-${index}",instance="${index}.${target.address}"`;
+      const labels = `job="quorum-probe",namespace="${namespace}",ensemble="db",statefulset="db",pod="db-${index}",instance="${index}.${address}"`;
       const samples = isFailed ? { up: 0 } : { up: 1, ...target.samples };
       return mapKeys(samples, (key) => `${key.replace(/^\w+/, `$&{${labels}`)}}`);
     });

@@ -17,6 +17,7 @@ import {
   STANDALONE,
   STOPPED,
   type State,
+  WARM_UP_SECONDS,
 } from './history.ts';
 import { createRandom, type Random } from './random.ts';
 import { PAGES } from './score.ts';
@@ -60,6 +61,42 @@ function failOver(master: Member, third: Member, isReplaced: boolean): Scenario 
   });
 }
 
+/** The Sentinels replace a master that is away. It returns as a primary, and they demote it seconds later. */
+function returnAsPrimary(
+  master: Member,
+  third: Member,
+  away: Pod,
+  [minSeconds, maxSeconds]: readonly [number, number],
+): Scenario {
+  return ({ between }) => {
+    const awaySeconds = between(minSeconds, maxSeconds);
+    const failoverSeconds = between(5, Math.min(35, awaySeconds));
+    return {
+      before: pods(third, IN, master),
+      phases: [
+        [failoverSeconds, pods(third, IN, away)],
+        [awaySeconds - failoverSeconds, pods(third, master, away)],
+        [between(8, 20), pods(third, master, master)],
+        [1, pods(third, master, IN)],
+      ],
+    };
+  };
+}
+
+const RETURNING_MASTERS = {
+  'a quick reboot of the master': returnAsPrimary(MASTER, IN, 'rebooting', [30, 60]),
+  'a slow reboot of the master': returnAsPrimary(MASTER, IN, 'rebooting', [60, 300]),
+  'a reboot of the master of one group of two': returnAsPrimary(
+    GROUP_MASTER,
+    OTHER_GROUP_MASTER,
+    'rebooting',
+    [30, 300],
+  ),
+  'a replaced master that starts as a primary': returnAsPrimary(MASTER, IN, 'gone', [30, 120]),
+  // The sidecar survives, so only the failed scrapes show that the master was away.
+  'a suspended master': returnAsPrimary(MASTER, IN, 'unreached', [120, 300]),
+} as const satisfies Readonly<Record<string, Scenario>>;
+
 const HARMLESS = {
   'a replaced leader': (random) => ({
     before: WITH_LEADER,
@@ -95,10 +132,30 @@ const HARMLESS = {
   'a planned failover': failOver(MASTER, IN, false),
   'a planned failover before the master is replaced': failOver(MASTER, IN, true),
   'a planned failover of one group of two': failOver(GROUP_MASTER, OTHER_GROUP_MASTER, true),
+  ...RETURNING_MASTERS,
 } as const satisfies Readonly<Record<string, Scenario>>;
 
 function split(before: State, state: State): Scenario {
   return () => ({ before, phases: [[SPLIT_BRAIN_SECONDS, state]] });
+}
+
+/** The master's host reboots, and nothing demotes it afterwards. The outage starts with its return. */
+function defineSplitAfterReboot(seed: number): LeaderChange {
+  const kind = 'a master that stays a primary after a reboot';
+  const name = `${kind} ${seed}`;
+  const before = pods(IN, IN, MASTER);
+  const rebootSeconds = createRandom(`durations of ${name}`).between(30, 120);
+  const phases: Phase[] = [
+    [rebootSeconds, pods(IN, MASTER, 'rebooting')],
+    [SPLIT_BRAIN_SECONDS, pods(IN, MASTER, MASTER)],
+  ];
+  const startSeconds = WARM_UP_SECONDS + rebootSeconds;
+  return {
+    kind,
+    ...defineHarmless(name, phases, { before }),
+    outage: { startSeconds, endSeconds: startSeconds + SPLIT_BRAIN_SECONDS },
+    isSplitBrain: true,
+  };
 }
 
 const SPLIT_BRAINS = {
@@ -114,6 +171,10 @@ const SPLIT_BRAINS = {
 /** Sidecars before 0.7.0 report only leaders, so the rules cannot see the other kinds of split brains. */
 export function isVisibleToOlderSidecars({ kind, isSplitBrain }: LeaderChange): boolean {
   return !isSplitBrain || kind === 'a second leader';
+}
+
+export function isReturningMaster({ kind }: LeaderChange): boolean {
+  return kind in RETURNING_MASTERS;
 }
 
 export interface LeaderChange extends History {
@@ -139,5 +200,6 @@ export function listLeaderChanges(harmlessCount: number, splitBrainCount: number
       ...defineOutage(name, phases, { before }),
       isSplitBrain: true,
     })),
+    ...Array.from({ length: splitBrainCount }, (_, seed) => defineSplitAfterReboot(seed)),
   ];
 }

@@ -11,9 +11,14 @@ import { listHistories } from './all-histories.ts';
 import { UNBROKEN_OUTAGES } from './histories.ts';
 import type { History } from './history.ts';
 import { listRandomRuns, listRuns } from './input-series.ts';
-import { COMPARING_PAGES, isVisibleToOlderSidecars, listLeaderChanges } from './leader-changes.ts';
+import {
+  COMPARING_PAGES,
+  isReturningMaster,
+  isVisibleToOlderSidecars,
+  listLeaderChanges,
+} from './leader-changes.ts';
 import { type Result, readPagingRules, scoreRuns } from './score.ts';
-import { STACKS, type Stack } from './stacks.ts';
+import { SCRAPE_INTERVALS_SECONDS, STACKS, type Stack } from './stacks.ts';
 
 type StackName = keyof typeof STACKS;
 
@@ -120,6 +125,19 @@ for (const [name, stack, repeats] of [
       (history) => !('releases' in stack) || isVisibleToOlderSidecars(history),
     );
     const rules = readPagingRules(RULES_FILE, COMPARING_PAGES);
+    assert.deepEqual(listFaults(scoreRuns(rules, stack, listRandomRuns(histories))), []);
+  });
+}
+
+for (const scrapeSeconds of SCRAPE_INTERVALS_SECONDS) {
+  test(`a master that returns under its instance does not page: scrapes every ${scrapeSeconds} s`, {
+    skip,
+  }, () => {
+    const histories = listLeaderChanges(4, 1).filter(
+      (history) => isReturningMaster(history) || history.isSplitBrain,
+    );
+    const stack = { ...STACKS['Replaced pods keep their instance'], scrapeSeconds };
+    const rules = readPagingRules(RULES_FILE, ['QuorumTwoLeaders']);
     assert.deepEqual(listFaults(scoreRuns(rules, stack, listRandomRuns(histories))), []);
   });
 }

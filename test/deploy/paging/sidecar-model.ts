@@ -30,13 +30,15 @@ export function simulatePod(
   const timeline = states.map(({ pods }) => pods[index] ?? 'gone');
   const members = [...new Set(timeline)].filter((pod) => typeof pod !== 'string');
   let address = 0;
-  let scan = createSidecar(members, release);
+  let scan = createSidecar(members, release, 0);
   let seen: Member | null = null;
   return timeline.map((pod, second) => {
     if (pod === 'gone') return null;
-    if (timeline[second - 1] === 'gone') {
-      address += 1;
-      scan = createSidecar(members, release);
+    const previous = timeline[second - 1];
+    if (previous === 'gone') address += 1;
+    if (pod === 'rebooting') return { address, samples: null };
+    if (previous === 'gone' || previous === 'rebooting') {
+      scan = createSidecar(members, release, second);
       seen = null;
     }
     // While its scrapes fail, a sidecar goes on seeing the last state.
@@ -50,6 +52,7 @@ export function simulatePod(
 function createSidecar(
   members: readonly Member[],
   release: Release,
+  startedAtSeconds: number,
 ): (member: Member, nowMs: number) => Samples {
   const codes = [...new Set(members.flatMap(({ findings = [] }) => findings))];
   const reasons = [...new Set(members.flatMap(({ blockedBy }) => blockedBy ?? []))];
@@ -61,6 +64,7 @@ function createSidecar(
   return (member, nowMs) => {
     const { inQuorum, role, findings = [], blockedBy, isPrimary = false } = member;
     const samples: Record<string, number> = {
+      process_start_time_seconds: startedAtSeconds,
       quorum_probe_in_quorum: inQuorum === null ? Number.NaN : Number(inQuorum),
       quorum_probe_ready: Number(inQuorum === true),
       quorum_probe_voters: member.isOnlyVoter ? 1 : 3,

@@ -17,9 +17,16 @@ export interface Stack {
   readonly lacksStalenessMarkers?: true;
   readonly dropsNaN?: true;
   readonly failsEveryFourthScrape?: true;
+  /**
+   * A replaced pod keeps its `instance`. A `static` target is scraped in vain while its pod is gone, and a
+   * `discovered` one leaves service discovery, as a pod on the host's network does.
+   */
+  readonly fixedTargets?: 'static' | 'discovered';
   /** The release of each pod's sidecar. The default is the current one. */
   readonly releases?: readonly Release[];
 }
+
+export const SCRAPE_INTERVALS_SECONDS = [5, 10, 15, 20, 30, 60];
 
 const DEFAULT: Stack = { scrapeSeconds: 15, evaluationSeconds: 30 };
 
@@ -49,6 +56,8 @@ export const STACKS = {
     evaluationSeconds: 15,
     failsEveryFourthScrape: true,
   },
+  'Static targets': { ...DEFAULT, fixedTargets: 'static' },
+  'Replaced pods keep their instance': { ...DEFAULT, fixedTargets: 'discovered' },
   'Two of three sidecars are 0.6.0': { ...DEFAULT, releases: ['current', '0.6.0', '0.6.0'] },
   'All sidecars are 0.6.0': { ...DEFAULT, releases: ['0.6.0', '0.6.0', '0.6.0'] },
   'All sidecars are 0.5.0': { ...DEFAULT, releases: ['0.5.0', '0.5.0', '0.5.0'] },
