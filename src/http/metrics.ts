@@ -6,8 +6,8 @@ import { memoizeLast } from '../util/pure/collections.ts';
 import { isReady, type MonitoredTargets } from './health.ts';
 import { serverProxyAndPeerQueryMetrics } from './metrics/collectors.ts';
 import type { BuildInfo, MetricDefinition, MetricsInput, Sample } from './metrics/definition.ts';
-import { memberMetrics, peerMetrics } from './metrics/member.ts';
-import { kernelMetrics, portMetrics } from './metrics/ports.ts';
+import { memberMetrics, peerMetrics, readinessMetrics } from './metrics/member.ts';
+import { kernelMetrics, portMetrics, socketCountMetric } from './metrics/ports.ts';
 import {
   createProcessStatsReader,
   processMetrics,
@@ -123,6 +123,8 @@ function collectSamples(
 
 /** Every metric that is served, in the order it is served and documented. */
 export const METRICS: readonly MetricDefinition[] = [
+  ...readinessMetrics,
+  socketCountMetric,
   ...memberMetrics,
   ...portMetrics,
   ...peerMetrics,

@@ -52,11 +52,8 @@ const findings: MetricSeriesDefinition = {
   },
 };
 
-/**
- * Metrics about the cluster member in this pod: its readiness, role, health checks, detected
- * problems, quorum, peers and service mesh.
- */
-export const memberMetrics: readonly MetricDefinition[] = [
+/** Whether the member is ready, and whether it is in a quorum. */
+export const readinessMetrics: readonly MetricDefinition[] = [
   defineGauge(
     'quorum_probe_ready',
     'Whether /readyz responds with 200, because the member is in a stable quorum or a bootstrap rule applies.',
@@ -67,6 +64,13 @@ export const memberMetrics: readonly MetricDefinition[] = [
     'Whether the member is in a quorum, regardless of the settling time. NaN if unknown.',
     ({ report }) => report.inQuorum,
   ),
+];
+
+/**
+ * Metrics about the cluster member in this pod: its outages, role, health checks, detected
+ * problems, quorum, peers and service mesh.
+ */
+export const memberMetrics: readonly MetricDefinition[] = [
   defineGauge(
     'quorum_probe_writes_blocked',
     'Whether the server shows that the writes of the ensemble or of a shard fail despite a quorum, as with a full database. Always 0 unless --ask queries the server.',
@@ -119,7 +123,7 @@ export const memberMetrics: readonly MetricDefinition[] = [
   ),
   defineGauge(
     'quorum_probe_member_role',
-    'The role of this member in its ensemble: 1 for the current one, 0 for the others.',
+    'The role of this member in its ensemble: 1 for the current one, 0 for the others. The role learner includes followers and observers.',
     defineEnumSeries('role', MEMBER_ROLES, ({ report }) => report.role),
   ),
   defineGauge(

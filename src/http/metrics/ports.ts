@@ -15,7 +15,16 @@ import {
 const BIND_SCOPES = ['wildcard', 'pod', 'loopback'] as const satisfies readonly ListenerBindScope[];
 const DIRECTIONS = ['inbound', 'outbound'] as const;
 
-/** Metrics about the listener, sockets, connections and queues of each monitored port. */
+export const socketCountMetric = defineGauge(
+  'quorum_probe_sockets',
+  'Sockets with this local or remote port, by TCP state.',
+  defineSeriesPerPortAndState('state', TCP_STATES, (port, state, source) => {
+    const found = findPortReport(port, source);
+    return found && (found.states[state] ?? 0);
+  }),
+);
+
+/** Metrics about the listener, connections and queues of each monitored port. */
 export const portMetrics: readonly MetricDefinition[] = [
   defineGauge(
     'quorum_probe_listening',
@@ -28,14 +37,6 @@ export const portMetrics: readonly MetricDefinition[] = [
     defineSeriesPerPortAndState('reach', BIND_SCOPES, (port, reach, source) => {
       const found = findPortReport(port, source);
       return found && found.listener?.reach === reach;
-    }),
-  ),
-  defineGauge(
-    'quorum_probe_sockets',
-    'Sockets with this local or remote port, by TCP state.',
-    defineSeriesPerPortAndState('state', TCP_STATES, (port, state, source) => {
-      const found = findPortReport(port, source);
-      return found && (found.states[state] ?? 0);
     }),
   ),
   defineGauge(
