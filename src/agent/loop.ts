@@ -172,6 +172,7 @@ export function createAgent(
     if (needsConfirmation) return;
     if (observation.table !== null) totals.recordLinks(assessment.links);
     totals.recordVerdict(report.verdict, published.verdict);
+    totals.recordQuorum(report.inQuorum);
     publishedMs = clock();
     publish({ ...report, stopping: published.stopping });
   }

@@ -27,6 +27,8 @@ export interface MetricCounterRecorder {
    */
   recordLinks(links: ReadonlyMap<string, number>): void;
   recordVerdict(verdict: Verdict, previous: Verdict): void;
+  /** Counts a loss if the member is out of the quorum, and was in it when its state was last known. */
+  recordQuorum(inQuorum: boolean | null): void;
   /**
    * Adds `more` to the number of times that the mesh proxy failed to connect to `address`. Passing
    * 0 creates the counter, so that the metric shows 0 instead of an unknown value.
@@ -44,6 +46,8 @@ export function createMetricCounterRecorder(profile: Profile): MetricCounterReco
   const verdictChanges = new Map<string, number>();
   const failedConnects = new Map<Address, number>();
   let known: ReadonlyMap<string, number> = new Map();
+  let quorumLosses = 0;
+  let wasInQuorum = false;
 
   return {
     countScan(reason) {
@@ -62,6 +66,10 @@ export function createMetricCounterRecorder(profile: Profile): MetricCounterReco
       const change = toVerdictChangeKey(previous, verdict);
       verdictChanges.set(change, (verdictChanges.get(change) ?? 0) + 1);
     },
+    recordQuorum(inQuorum) {
+      if (wasInQuorum && inQuorum === false) quorumLosses += 1;
+      wasInQuorum = inQuorum ?? wasInQuorum;
+    },
     countFailedConnects(address, more) {
       const total = (failedConnects.get(address) ?? 0) + more;
       failedConnects.delete(address);
@@ -70,7 +78,15 @@ export function createMetricCounterRecorder(profile: Profile): MetricCounterReco
       if (failedConnects.size > MAX_ADDRESSES && oldest !== undefined)
         failedConnects.delete(oldest);
     },
-    read: () => ({ scans, scanErrors, linksOpened, linksLost, verdictChanges, failedConnects }),
+    read: () => ({
+      scans,
+      scanErrors,
+      linksOpened,
+      linksLost,
+      verdictChanges,
+      quorumLosses,
+      failedConnects,
+    }),
   };
 }
 

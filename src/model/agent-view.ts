@@ -37,6 +37,8 @@ export interface SidecarCounters {
    * `healthy degraded`.
    */
   readonly verdictChanges: ReadonlyMap<string, number>;
+  /** How often the member has left a quorum that it was in. */
+  readonly quorumLosses: number;
   /** The number of failed upstream connections that the mesh proxy reported, by peer address. */
   readonly failedConnects: ReadonlyMap<Address, number>;
 }

@@ -79,6 +79,31 @@ test('a socket that one scan misses does not affect readiness', async (t) => {
     assert.deepEqual([report.role, report.ready], ['learner', true]);
   }
   assert.equal(harness.agent.totals().linksLost.get(2888), 0);
+  assert.equal(harness.agent.totals().quorumLosses, 0);
+});
+
+test('each loss of the quorum counts once, but a first start and a failed scan do not', async (t) => {
+  const LOOKING = [...LISTENERS, ...ELECTION];
+  const pod = createFakeProcDirectory(t, LOOKING);
+  const harness = createAgentHarness(pod);
+  await harness.agent.start();
+  for (const [rows, inQuorum, losses] of [
+    [LOOKING, false, 0],
+    [LEARNER, true, 0],
+    ['unreadable', null, 0],
+    [LEARNER, true, 0],
+    [LOOKING, false, 1],
+    [[listens('*:4888')], false, 1],
+    [LEARNER, true, 1],
+    ['unreadable', null, 1],
+    [[listens('*:4888')], false, 2],
+  ] as const) {
+    pod.shows(rows === 'unreadable' ? LEARNER : rows);
+    if (rows === 'unreadable') pod.breaks('tcp', null);
+    await harness.pass(6_000);
+    const { agent } = harness;
+    assert.deepEqual([agent.report().inQuorum, agent.totals().quorumLosses], [inQuorum, losses]);
+  }
 });
 
 test('a connection that two consecutive scans miss is reported as lost within 1.2 s', async (t) => {

@@ -242,6 +242,7 @@ export const TOTALS: SidecarCounters = {
   linksOpened: new Map([[2888, 9]]),
   linksLost: new Map([[2888, 5]]),
   verdictChanges: new Map([['healthy degraded', 2]]),
+  quorumLosses: 1,
   failedConnects: new Map(),
 };
 

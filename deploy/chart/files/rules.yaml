@@ -457,10 +457,19 @@ groups:
           description: Some members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} have been unable to reach each other for a minute, while other members reach all of them. Run "quorum-probe explain QuorumPartialPartition" for the remedy.
           details: Reported by:{{ range $index, $_ := printf "quorum_probe_finding{code=\"partial-partition\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}. Their reports list the affected pairs.
           runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumpartialpartition
-      # The leader has changed at least four times in 15 minutes. Each change counts twice, for the old and the new
-      # leader. A rolling restart causes two or three changes.
+      # Leadership has been lost and taken at least four times in 15 minutes, so each election counts twice. A
+      # rolling restart causes two or three elections.
+      # - The first line compares the scraped roles. It misses a leader that wins again between two scrapes.
+      # - The other lines apply if a majority of the members have each left the quorum four times, as in a crash
+      #   loop. Sidecars up to 0.9.0 lack that counter. Unlike increase(), the subtraction ignores the losses before
+      #   a restart of the sidecar, so the rollouts of fixed targets do not add up.
       - alert: QuorumLeaderFlapping
-        expr: sum by (cluster, namespace, ensemble, statefulset) (changes(quorum_probe_member_role{role="leader"}[15m])) >= 8
+        expr: |-
+          sum by (cluster, namespace, ensemble, statefulset) (changes(quorum_probe_member_role{role="leader"}[15m])) >= 8
+          or 2 * min by (cluster, namespace, ensemble, statefulset) (last_over_time(quorum_probe_quorum_losses_total[2m]) - min_over_time(quorum_probe_quorum_losses_total[15m]) >= 4)
+          and count by (cluster, namespace, ensemble, statefulset) (group by (cluster, namespace, ensemble, statefulset, pod, instance) (
+            last_over_time(quorum_probe_quorum_losses_total[2m]) - min_over_time(quorum_probe_quorum_losses_total[15m]) >= 4
+          )) >= max by (cluster, namespace, ensemble, statefulset) (cluster_namespace_ensemble:quorum_probe_majority:max)
         labels:
           severity: warning
         annotations:

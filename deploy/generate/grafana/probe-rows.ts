@@ -11,12 +11,17 @@ export function buildTransitionRow({ select }: QueryScope): Panels {
   return [
     buildChart({
       title: 'Changes of leader',
-      description: 'How often each member gained or lost leadership in the last 15 minutes.',
+      description:
+        'How often each member gained or lost leadership in the last 15 minutes, and how often it left the quorum. Only the second number includes the elections between two scrapes.',
       columns: 12,
       queries: [
         {
           expr: `sum by (pod) (changes(${select('member_role', 'role="leader"')}[15m]))`,
           legend: '{{pod}}',
+        },
+        {
+          expr: `round(max by (pod) (increase(${select('quorum_losses_total')}[15m])))`,
+          legend: '{{pod}} left the quorum',
         },
       ],
     }),

@@ -119,12 +119,22 @@ function buildMarginAlerts(context: AlertContext): readonly Alert[] {
   ];
 }
 
-function buildFlappingAlert({ settings, templates }: AlertContext): Alert {
+function buildFlappingAlert({ settings, templates, records }: AlertContext): Alert {
+  const ensemble = formatLabels(settings);
+  const counter = 'quorum_probe_quorum_losses_total';
+  const frequentLosses = `last_over_time(${counter}[2m]) - min_over_time(${counter}[15m]) >= 4`;
   return {
     name: 'QuorumLeaderFlapping',
-    comment:
-      'The leader has changed at least four times in 15 minutes. Each change counts twice, for the old and the new leader. A rolling restart causes two or three changes.',
-    expr: `sum by ${formatLabels(settings)} (changes(quorum_probe_member_role{role="leader"}[15m])) >= 8`,
+    comment: [
+      'Leadership has been lost and taken at least four times in 15 minutes, so each election counts twice. A rolling restart causes two or three elections.',
+      '- The first line compares the scraped roles. It misses a leader that wins again between two scrapes.',
+      '- The other lines apply if a majority of the members have each left the quorum four times, as in a crash loop. Sidecars up to 0.9.0 lack that counter. Unlike increase(), the subtraction ignores the losses before a restart of the sidecar, so the rollouts of fixed targets do not add up.',
+    ].join('\n'),
+    expr: [
+      `sum by ${ensemble} (changes(quorum_probe_member_role{role="leader"}[15m])) >= 8`,
+      `or 2 * min by ${ensemble} (${frequentLosses})`,
+      `and ${countMembers(settings, frequentLosses)} >= ${maxBy(settings, [], records.majorityMax.record)}`,
+    ].join('\n'),
     severity: 'warning',
     summary: `${templates.ensemble} keeps changing leaders.`,
     description: `Leadership in ${templates.ensemble} was taken or lost {{ $value }} times in 15 minutes. Each change stops writes for the duration of an election.`,

@@ -81,6 +81,11 @@ export const memberMetrics: readonly MetricDefinition[] = [
     'Whether this member has seen no quorum for 60 s, or at least three times and for 100 s in total within five minutes. A stopped server counts only if it is the only voter.',
     ({ report }) => report.quorum.lost === true,
   ),
+  defineCounter(
+    'quorum_probe_quorum_losses_total',
+    'Times that this member has left a quorum since the sidecar started, including stops of its server.',
+    ({ totals }) => totals.quorumLosses,
+  ),
   defineGauge(
     'quorum_probe_writes_failing',
     'Whether writes have been blocked for 60 s, or at least three times and for 100 s in total within five minutes: 1 for the latest reason, 0 for the others.',
