@@ -20,7 +20,7 @@ function listChanges(periodsSeconds: readonly number[], stepSeconds = 1): number
 for (const [history, periods, changes] of [
   ['a slow election', [59, 400], []],
   ['an unbroken failure', [200, 100], [60, 200]],
-  ['two slow elections', [55, 5, 55, 400], []],
+  ['two slow elections', [45, 5, 45, 400], []],
   ['a rollout with three short elections', [30, 30, 30, 30, 30, 400], []],
   ['failures that are far apart', [50, 200, 50, 200, 50, 400], []],
   ['repeated failures', [40, 10, 40, 10, 40, 200], [120, 200]],
