@@ -27,8 +27,12 @@ export function updateOutages(
   const { nowMs } = evaluation.observation;
   // A member that names the reason is not cut off, even if the fault keeps it from serving.
   const isQuorumLost = blockedBy === null && seesNoQuorum(evaluation, everInQuorum);
+  // In a crash loop of all servers, no member runs for long enough to see that the quorum is lost. The time
+  // before the first quorum is no interruption, because every new pod of a rollout spends it.
+  const isOut = blockedBy === null && evaluation.quorumStatus.inQuorum.kind === 'out';
+  const isInterrupted = everInQuorum && (isQuorumLost || isOut);
   return {
-    quorum: updateOutageTimer(outages.quorum, nowMs, isQuorumLost),
+    quorum: updateOutageTimer(outages.quorum, nowMs, isQuorumLost, isInterrupted),
     writes: updateOutageTimer(outages.writes, nowMs, blockedBy !== null),
     reason: blockedBy ?? outages.reason,
   };

@@ -353,6 +353,21 @@ test('a stopped server declares the quorum lost only if it is the only voter', (
   }
 });
 
+test('a crash loop declares the quorum lost, but the crashes of a first start do not', () => {
+  const stopped = { rows: [listens('*:4888')] };
+  for (const hadQuorum of [true, false]) {
+    const ensemble = startEnsemble(zookeeper);
+    if (hadQuorum) ensemble.run(10, [{}, {}, {}]);
+    ensemble.run(55, [stopped, stopped, stopped]);
+    ensemble.run(10, [{}, {}, {}]);
+    const reports = ensemble.run(45, [stopped, stopped, stopped]);
+    assert.deepEqual(
+      reports.map(({ quorum }) => quorum.lost === true),
+      [hadQuorum, hadQuorum, hadQuorum],
+    );
+  }
+});
+
 test('the reason bridges the pauses between repeated failures', () => {
   const ensemble = startEnsemble(etcd);
   for (let failure = 0; failure < 3; failure += 1) {

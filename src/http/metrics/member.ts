@@ -78,7 +78,7 @@ export const memberMetrics: readonly MetricDefinition[] = [
   ),
   defineGauge(
     'quorum_probe_quorum_lost',
-    'Whether this member has seen no quorum for 60 s, or at least three times and for 100 s in total within five minutes. A stopped server counts only if it is the only voter.',
+    'Whether this member has seen no quorum for 60 s, or at least three times and for 100 s in total within five minutes, or has repeatedly left the quorum for more than half of three minutes. Unless it is the only voter, a stopped server counts only toward the last condition.',
     ({ report }) => report.quorum.lost === true,
   ),
   defineCounter(
@@ -88,7 +88,7 @@ export const memberMetrics: readonly MetricDefinition[] = [
   ),
   defineGauge(
     'quorum_probe_writes_failing',
-    'Whether writes have been blocked for 60 s, or at least three times and for 100 s in total within five minutes: 1 for the latest reason, 0 for the others.',
+    'Whether writes have been blocked for 60 s, or at least three times and for 100 s in total within five minutes, or repeatedly for more than half of three minutes: 1 for the latest reason, 0 for the others.',
     defineEnumSeries('reason', OUTAGE_REASONS, ({ report }) => report.quorum.writesFailing ?? null),
   ),
   defineGauge(

@@ -93,7 +93,29 @@ export const UNBROKEN_OUTAGES: readonly History[] = [
   ].map((history) => ({ ...history, isSplitBrain: true })),
 ];
 
+/** Only the servers crash, so the sidecars survive. Fewer than half of the writes commit. */
+export const CRASH_LOOPS: readonly History[] = (
+  [
+    [10, 8],
+    [20, 15],
+    [30, 25],
+    [40, 10],
+    [50, 45],
+  ] as const
+).map(([stoppedSeconds, workingSeconds]) =>
+  defineOutage(
+    `all servers keep crashing for ${stoppedSeconds} s after ${workingSeconds} s of work`,
+    repeat(
+      Math.ceil(400 / (stoppedSeconds + workingSeconds)),
+      [workingSeconds, HEALTHY],
+      [stoppedSeconds, ALL_STOPPED],
+      [2, LOST],
+    ).slice(1),
+  ),
+);
+
 const CHANGING_OUTAGES: readonly History[] = [
+  ...CRASH_LOOPS,
   defineOutage('short pauses', repeat(9, [35, HEALTHY], [30, LOST]).slice(1)),
   defineOutage('long pauses', repeat(4, [30, HEALTHY], [90, LOST]).slice(1)),
   defineOutage(
@@ -208,6 +230,11 @@ const FAULTS_OF_ONE_MEMBER: readonly History[] = [
     [25, LOST],
     [200, pods(OUT, LEADER, IN)],
   ]),
+  defineHarmless(
+    'one server keeps crashing, and the others hold an election',
+    repeat(6, [60, pods(STOPPED, IN, LEADER)], [15, HEALTHY]).toSpliced(7, 0, [20, LOST]),
+  ),
+  defineHarmless('two slow elections', repeat(2, [41, LOST], [10, HEALTHY])),
   defineHarmless('one member flaps', repeat(8, [40, PARTITIONED], [25, HEALTHY])),
   defineHarmless('one member is partitioned, and then all scrapes fail', [
     [180, PARTITIONED],
@@ -244,6 +271,19 @@ const MAINTENANCE: readonly History[] = [
     ...inTurn((place) => [[100, place(OUT)]]),
     [20, LOST],
   ]),
+  defineHarmless('each new pod syncs for 70 s, and a slow election follows', [
+    ...inTurn((place) => [
+      [5, place('gone')],
+      [70, place(OUT)],
+    ]).slice(0, 4),
+    [40, pods('gone', OUT, OUT)],
+    [70, PARTITIONED],
+  ]),
+  defineHarmless(
+    'the servers of a first start crash until their names resolve, and an election follows',
+    [...repeat(2, [20, ALL_STOPPED], [5, LOST]), [10, HEALTHY], [45, LOST]],
+    { before: NO_PODS, after: HEALTHY },
+  ),
   defineHarmless('the leader is replaced', [
     [10, pods(OUT, OUT)],
     [30, pods(IN, LEADER)],

@@ -8,7 +8,7 @@ import test from 'node:test';
 import { skipWithout } from '../../support/tools.ts';
 import { deployFolder } from '../render.ts';
 import { listHistories } from './all-histories.ts';
-import { UNBROKEN_OUTAGES } from './histories.ts';
+import { CRASH_LOOPS, UNBROKEN_OUTAGES } from './histories.ts';
 import type { History } from './history.ts';
 import { listRandomRuns, listRuns } from './input-series.ts';
 import {
@@ -17,7 +17,7 @@ import {
   isVisibleToOlderSidecars,
   listLeaderChanges,
 } from './leader-changes.ts';
-import { type Result, readPagingRules, scoreRuns } from './score.ts';
+import { GROUP_WAIT_SECONDS, type Result, readPagingRules, scoreRuns } from './score.ts';
 import { SCRAPE_INTERVALS_SECONDS, STACKS, type Stack } from './stacks.ts';
 
 type StackName = keyof typeof STACKS;
@@ -66,6 +66,12 @@ test('an unbroken outage sends one page with its reason within two minutes', { s
       `${history.name}: ${delaySeconds} s`,
     );
   }
+});
+
+test('a crash loop that stops most writes sends a page within four minutes', { skip }, () => {
+  const results = scoreRuns(RULES, STACKS[DEFAULT_STACK], listRuns(CRASH_LOOPS));
+  for (const { history, delaySeconds = Infinity } of results)
+    assert.ok(delaySeconds + GROUP_WAIT_SECONDS <= 240, `${history.name}: ${delaySeconds} s`);
 });
 
 /** Every stack must get these histories right. */

@@ -60,6 +60,8 @@ function createSidecar(
   let quorumTimer = IDLE_OUTAGE_TIMER;
   let writesTimer = IDLE_OUTAGE_TIMER;
   let hasHadQuorum = false;
+  let wasInQuorum = false;
+  let losses = 0;
   let latestReason: string | undefined;
   return (member, nowMs) => {
     const { inQuorum, role, findings = [], blockedBy, isPrimary = false } = member;
@@ -68,6 +70,7 @@ function createSidecar(
       quorum_probe_in_quorum: inQuorum === null ? Number.NaN : Number(inQuorum),
       quorum_probe_ready: Number(inQuorum === true),
       quorum_probe_voters: member.isOnlyVoter ? 1 : 3,
+      quorum_probe_majority: member.isOnlyVoter ? 1 : 2,
     };
     for (const each of roles)
       samples[`quorum_probe_member_role,role="${each}"`] = Number(each === role);
@@ -79,7 +82,9 @@ function createSidecar(
 
     hasHadQuorum ||= inQuorum === true;
     latestReason = blockedBy ?? latestReason;
-    quorumTimer = updateOutageTimer(quorumTimer, nowMs, seesNoQuorum(member, hasHadQuorum));
+    const isLost = seesNoQuorum(member, hasHadQuorum);
+    const isInterrupted = hasHadQuorum && (isLost || inQuorum === false);
+    quorumTimer = updateOutageTimer(quorumTimer, nowMs, isLost, isInterrupted);
     writesTimer = updateOutageTimer(writesTimer, nowMs, blockedBy !== undefined);
     samples['quorum_probe_quorum_lost'] = Number(isOutage(quorumTimer));
     samples['quorum_probe_primary'] = Number(isPrimary);
@@ -90,6 +95,9 @@ function createSidecar(
     if (release === '0.7.0') return samples;
 
     samples['quorum_probe_primary_group'] = member.primaryGroup ?? 0;
+    if (wasInQuorum && inQuorum === false) losses += 1;
+    wasInQuorum = inQuorum ?? wasInQuorum;
+    samples['quorum_probe_quorum_losses_total'] = losses;
     return samples;
   };
 }
