@@ -1232,6 +1232,33 @@ tests:
               summary: data/zk keeps changing leaders.
               description: Leadership in data/zk was taken or lost 12 times in 15 minutes. Each change stops writes for the duration of an election. Run "quorum-probe explain QuorumLeaderFlapping" for the remedy.
 
+  - name: One member keeps leaving the quorum, and later a majority does so between the scrapes.
+    interval: 1m
+    input_series:
+      - series: 'quorum_probe_quorum_losses_total{namespace="data",ensemble="zk",pod="zk-0"}'
+        values: '0+1x12 12x20'
+      - series: 'quorum_probe_quorum_losses_total{namespace="data",ensemble="zk",pod="zk-1"}'
+        values: '7x8 8+1x3 11x20'
+      - series: 'quorum_probe_quorum_losses_total{namespace="data",ensemble="zk",pod="zk-2"}'
+        values: '0x32'
+      - series: 'quorum_probe_majority{namespace="data",ensemble="zk",pod="zk-0"}'
+        values: '2x32'
+    alert_rule_test:
+      - eval_time: 11m
+        alertname: QuorumLeaderFlapping
+      - eval_time: 12m
+        alertname: QuorumLeaderFlapping
+        exp_alerts:
+          - exp_labels:
+              ensemble: zk
+              namespace: data
+              severity: warning
+            exp_annotations:
+              summary: data/zk keeps changing leaders.
+              description: Leadership in data/zk was taken or lost 8 times in 15 minutes. Each change stops writes for the duration of an election. Run "quorum-probe explain QuorumLeaderFlapping" for the remedy.
+      - eval_time: 25m
+        alertname: QuorumLeaderFlapping
+
   - name: Links stall, and one of them only for a moment.
     interval: 15s
     input_series:

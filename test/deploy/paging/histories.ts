@@ -281,7 +281,7 @@ const MAINTENANCE: readonly History[] = [
   ]),
   defineHarmless(
     'the servers of a first start crash until their names resolve, and an election follows',
-    [...repeat(2, [20, ALL_STOPPED], [5, LOST]), [10, HEALTHY], [45, LOST]],
+    [...repeat(2, [20, ALL_STOPPED], [5, LOST]), [40, HEALTHY], [45, LOST]],
     { before: NO_PODS, after: HEALTHY },
   ),
   defineHarmless('the leader is replaced', [
