@@ -72,6 +72,7 @@ export const CAUSE_CODES: readonly ProblemDefinition[] = [
     traits: ['changes-template'],
   },
   { code: 'liveness-probe-failed', severity: 'critical', role: 'last-step' },
+  { code: 'restart-loop', severity: 'critical', role: 'last-step' },
   { code: 'pod-creation-failed', severity: 'critical', role: 'cause', traits: ['starts-new-pods'] },
   { code: 'pod-unschedulable', severity: 'critical', role: 'cause', traits: ['starts-new-pods'] },
   { code: 'scheduler-missing', severity: 'critical', role: 'cause', traits: ['changes-template'] },

@@ -37,7 +37,7 @@ export const redisCluster: Profile = {
     memberList: 'nodes.conf, which CLUSTER NODES prints and CLUSTER MEET extends',
     ...DEFAULT_TROUBLESHOOTING_HINTS,
     staleAddress:
-      "Run redis-cli CLUSTER MEET ADDRESS PORT on this server with the new address and the client port of each node that has moved. A restart does not help, because Redis keeps the old addresses in nodes.conf.",
+      'Run redis-cli CLUSTER MEET ADDRESS PORT on this server with the new address and the client port of each node that has moved. A restart does not help, because Redis keeps the old addresses in nodes.conf.',
     joinCluster:
       "If the other pods have a cluster, add this node with redis-cli --cluster add-node ADDRESS:PORT MEMBER:PORT, or with CLUSTER MEET. If it replaces a lost node, run CLUSTER REPLICATE on it with the ID of that shard's master, and CLUSTER FORGET with the lost ID on all nodes. If no pod has a cluster yet, run redis-cli --cluster create.",
     givesUp: 'after cluster-node-timeout (15 s by default)',

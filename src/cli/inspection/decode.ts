@@ -150,6 +150,7 @@ function decodeMember(
     ...decodeDataServer(pod, profile),
     hasDetails: pod.details !== null,
     log: pod.log && updateSignature(pod.log, profile),
+    exitLog: pod.exitLog && updateSignature(pod.exitLog, profile),
     configuredMembers: pod.configuredMembers,
     revision: pod.revision,
     server: pod.server?.status ?? null,

@@ -6,7 +6,11 @@ import type { Kubectl } from '../kubernetes/kubectl.ts';
 import type { PodObject } from '../kubernetes/objects.ts';
 import { isDnsError, isNewPod } from './analyze/causes/dns-causes.ts';
 import { isPodFailureEvent } from './analyze/causes/event-causes.ts';
-import { findBlockingContainer, findFailedDataServer } from './analyze/containers.ts';
+import {
+  findBlockingContainer,
+  findFailedDataServer,
+  type RestartLoop,
+} from './analyze/containers.ts';
 import { getAgeMs } from './collect/changes.ts';
 import type {
   CollectedEnsembleData,
@@ -26,7 +30,7 @@ import {
   lookUpInContainer,
   type ResolverState,
 } from './collect/resolver.ts';
-import { scanServerLog } from './collect/server-log.ts';
+import { scanPreviousLog, scanServerLog } from './collect/server-log.ts';
 
 /** The limit applies separately to the events that name a cause and to the other warnings. */
 const MAX_EVENTS = 8;
@@ -35,17 +39,18 @@ interface FirstDiagnosis {
   readonly located: EnsembleKubernetesObjects;
   readonly collection: CollectedEnsembleData;
   readonly failingMembers: readonly string[];
+  readonly restartLoops: ReadonlyMap<string, RestartLoop>;
 }
 
 /**
  * Adds the events, logs, CPU throttling and DNS checks of the failing members. An unready member that
- * works gets only its events and the log of a failing sidecar. If a log or the events cannot be read,
- * the error is added to the list of missing data (`gaps`).
+ * works gets only its events and the log of a failing sidecar, and one that keeps restarting gets its
+ * events and the log of its previous run. If a log or the events cannot be read, the error is added to the list of missing data (`gaps`).
  */
 export async function addLogsAndEvents(
   kubectl: Kubectl,
   kubelets: KubeletRequests,
-  { located, collection, failingMembers }: FirstDiagnosis,
+  { located, collection, failingMembers, restartLoops }: FirstDiagnosis,
   profile: Profile,
 ): Promise<CollectedEnsembleData> {
   const gaps = new Set<string>();
@@ -84,14 +89,15 @@ export async function addLogsAndEvents(
   async function explainPod(collected: CollectedPod): Promise<CollectedPod> {
     const { name, ready } = collected.facts;
     const isFailing = failingMembers.includes(name);
-    if (!isFailing && ready !== false) return collected;
+    const loop = restartLoops.get(name);
+    if (!isFailing && ready !== false && loop === undefined) return collected;
     const details = collected.details ?? EMPTY_POD_DETAILS;
     const pod = located.pods.find(({ metadata }) => metadata.name === name);
     const inPod = pod === undefined ? kubectl : kubelets.getClient(pod);
     const blocker = findBlockingContainer(details.containers);
     const attempt = <T>(source: string, unknown: T, collect: () => T | Promise<T>): Promise<T> =>
       collectOrReportGap((message) => gaps.add(message), `${name}: ${source}`, unknown, collect);
-    const [events, log, logTail, cpu] = await Promise.all([
+    const [events, log, exitLog, logTail, cpu] = await Promise.all([
       attempt('the events', [], () => readPodEvents({ kubectl, gaps }, located, name)),
       attempt("the server's log", null, () =>
         isFailing
@@ -104,6 +110,9 @@ export async function addLogsAndEvents(
               collected.sidecarState?.lastHealthyFrom,
             )
           : null,
+      ),
+      attempt('the previous log', null, () =>
+        loop ? scanPreviousLog({ kubectl: inPod, gaps }, name, loop.container.name, profile) : null,
       ),
       attempt("a container's log", [], () =>
         blocker ? readContainerLogTail({ kubectl: inPod, gaps }, name, blocker) : [],
@@ -130,6 +139,7 @@ export async function addLogsAndEvents(
         ...(resolver && { resolver }),
       },
       log,
+      ...(exitLog && { exitLog }),
     };
   }
 

@@ -20,8 +20,10 @@ import { addStrategyPatch, findPodFailureCauses } from './causes/pod-causes.ts';
 import { blamePolicyForRejection } from './causes/policy-causes.ts';
 import { findRankedFailureCauses } from './causes.ts';
 import { addChanges } from './change-ranking.ts';
+import type { RestartLoop } from './containers.ts';
 import { describeUnreadEnsemble, listSteadyMembers } from './ensemble-facts.ts';
 import {
+  type AnalysisContext,
   type EvaluatedMember,
   evaluateMemberQuorumState,
   getDataRole,
@@ -37,6 +39,7 @@ import { buildPlan } from './plan.ts';
 import { adaptPolicyAdvice } from './policy-advice.ts';
 import { isQuorumConfirmed } from './quorum-evidence.ts';
 import { isQuorumLossReported } from './reported-outages.ts';
+import { findRestartLoops } from './restart-loops.ts';
 import type { DiagnosedMember, DiagnosedProblem, EnsembleDiagnosis, Health } from './schema.ts';
 import { joinSummary, type SummaryParts, summarizeDiagnosis } from './summary.ts';
 import { blameSidecarForPendingPod } from './unscheduled-sidecar.ts';
@@ -87,6 +90,7 @@ export interface EnsembleAnalysis {
   readonly steadyMembers: readonly string[];
   /** The members whose logs may explain a failure. */
   readonly failingMembers: readonly string[];
+  readonly restartLoops: ReadonlyMap<string, RestartLoop>;
   /** A split brain or the risk of one. It is also among the causes of the diagnosis. */
   readonly splitBrain: DiagnosedProblem | null;
 }
@@ -112,6 +116,7 @@ export function analyzeEnsemble(evidence: ParsedEnsembleData): EnsembleAnalysis 
   const hasQuorum =
     ensemble !== null && facts !== null && isQuorumConfirmed(ensemble, facts, members);
   const voterList = facts?.voterList ?? null;
+  const restartLoops = findRestartLoops(members, evidence.changes);
   const context = {
     members,
     paths,
@@ -133,11 +138,12 @@ export function analyzeEnsemble(evidence: ParsedEnsembleData): EnsembleAnalysis 
       (!hasQuorum && (isQuorumLossReported(members) || members.every(isMemberDown))),
     newPods: listNewPods(evidence.changes),
     hasPersistentVolumes: !hasPodWithoutVolume(evidence),
+    restartLoops,
     voterList,
   };
   // Determine the health without logs and Kubernetes events, because these sources can explain a
   // failure but cannot prove one.
-  const health = determineHealth(evidence, members, ensemble, findRankedFailureCauses(context, []));
+  const health = determineHealth(evidence, context, ensemble, findRankedFailureCauses(context, []));
   const ranked = findRankedFailureCauses(context, findPodFailureCauses(context))
     .map((cause) => addStrategyPatch(cause, evidence.strategyPatch))
     .map((cause) => adaptPolicyAdvice(cause, members, evidence.namespace))
@@ -154,6 +160,7 @@ export function analyzeEnsemble(evidence: ParsedEnsembleData): EnsembleAnalysis 
     ensemble,
     causes,
     health,
+    hasRestartLoop: restartLoops.size > 0,
     areVotersAssumed: facts?.hasAssumedVoters === true,
   });
   const diagnosis: EnsembleDiagnosis = {
@@ -184,6 +191,7 @@ export function analyzeEnsemble(evidence: ParsedEnsembleData): EnsembleAnalysis 
     data: compareMemberData(context),
     steadyMembers: listSteadyMembers(context),
     failingMembers: members.filter((one) => isFailing(one, members)).map(({ name }) => name),
+    restartLoops,
     splitBrain: findSplitBrain(context)[0] ?? null,
   };
 }
@@ -359,7 +367,7 @@ function listMissingData(
  */
 function determineHealth(
   { size, damage }: ParsedEnsembleData,
-  members: readonly EvaluatedMember[],
+  { members, restartLoops }: AnalysisContext,
   ensemble: EnsembleStatusDocument | null,
   causes: readonly DiagnosedProblem[],
 ): Health {
@@ -374,7 +382,8 @@ function determineHealth(
       (severity === 'warning' && (affected.length > 0 || certainty === 'confirmed')),
   );
   const isEnsembleFailing = ensemble?.verdict === 'degraded' || ensemble?.verdict === 'broken';
-  if (hasFailingMember || hasSeriousCause || isEnsembleFailing || members.some(isMemberDown))
+  const hasStoppingServer = members.some(isMemberDown) || Boolean(restartLoops?.size);
+  if (hasFailingMember || hasSeriousCause || isEnsembleFailing || hasStoppingServer)
     return 'not-healthy';
   const areAllHealthy = members.every(
     ({ report, unread, isStatusInconclusive }) =>

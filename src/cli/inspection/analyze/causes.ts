@@ -129,6 +129,11 @@ function listCandidates(context: CauseContext): Candidate[] {
   const changesData = (other: DiagnosedProblem) => advisesChangingData(other, profile);
   const isNameError = (code: string) => (other: DiagnosedProblem) =>
     other.code === code || isDnsError(other);
+  // A fault that keeps a member out now is more urgent than the restarts of members that work.
+  const restarts = podCauses.filter(
+    ({ members, follows }) => !follows && members.every((name) => context.restartLoops?.has(name)),
+  );
+  const failures = podCauses.filter((cause) => !cause.follows && !restarts.includes(cause));
   return [
     ...place('origin', [...splitBrain, ...findDivergedData(context)]),
     // A stopped member may have started the outage, but its return cannot end it in a broken mesh.
@@ -146,7 +151,7 @@ function listCandidates(context: CauseContext): Candidate[] {
     ...place('origin', findUnlistedPods(context), changesData),
     ...place(
       'origin',
-      podCauses.filter((cause) => !cause.follows && !isDnsError(cause)),
+      failures.filter((cause) => !isDnsError(cause)),
     ),
     ...place('origin', findUnassignedServers(context)),
     ...place('origin', findSharedVolumes(context), changesData),
@@ -156,10 +161,7 @@ function listCandidates(context: CauseContext): Candidate[] {
     ...place('origin', naming, isDnsError),
     ...place('origin', findResolverFaults(context), isNameError('stale-peer-address')),
     ...place('origin', findHiddenMembers(context)),
-    ...place(
-      'origin',
-      podCauses.filter((cause) => !cause.follows && isDnsError(cause)),
-    ),
+    ...place('origin', failures.filter(isDnsError)),
     ...place(
       'symptom',
       podCauses.filter(({ follows }) => follows),
@@ -176,6 +178,7 @@ function listCandidates(context: CauseContext): Candidate[] {
       'effect',
       splitBrain.length + wrongLists.length > 0 ? [] : findDifferingVoterLists(context),
     ),
+    ...place('origin', restarts),
     ...place('effect', [...mesh.suspected, ...mesh.unrelated]),
     ...place('symptom', mesh.consequences),
     ...place('effect', findUnreadyPods(context)),

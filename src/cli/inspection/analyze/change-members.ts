@@ -20,6 +20,7 @@ import { isConfirmedCause } from './observations.ts';
 import { failsOnlyInAdmittedSidecar } from './policy-advice.ts';
 import { isOwnError, isWarningOrCritical } from './ranking.ts';
 import { isWaitingForPeers } from './repair-state.ts';
+import { estimateLoopDurationMs } from './restart-loops.ts';
 import type { DiagnosedProblem } from './schema.ts';
 
 export type ComparedMember = ChangeHistory['pods'][number] & {
@@ -36,6 +37,8 @@ export type ComparedMember = ChangeHistory['pods'][number] & {
   readonly mayVote: boolean;
   /** How long the pod has been unready. Null if it is ready or does not exist. */
   readonly unreadyMs: number | null;
+  /** The longest time for which the server can have been restarting in a loop. Null if it is in none. */
+  readonly loopMs: number | null;
   readonly hasCrashed: boolean;
   /** True if the pod crashes, or if a reported fault keeps it from starting. */
   readonly cannotStart: boolean;
@@ -82,13 +85,15 @@ export function classifyMembers(
   { pods, set }: ChangeHistory,
   causes: readonly DiagnosedProblem[],
 ): ComparedMember[] {
-  const { members, voterList } = context;
+  const { members, voterList, restartLoops } = context;
   return members.map((member) => {
     const { name, phase, ready, restarts, details } = member;
     const pod = pods.find((one) => one.name === name);
     const ageMs = pod?.ageMs ?? null;
     const exists = phase !== 'Absent';
     const unreadyMs = ready === false ? details.unreadyMs : null;
+    const loop = restartLoops?.get(name);
+    const loopMs = loop === undefined ? null : estimateLoopDurationMs(loop);
     const own = causes.filter((cause) => cause.members.includes(name));
     const hasServerWorked = hasWorkedSinceStart(member, pod?.serverAgeMs ?? null);
     const state = determineState(member, context, own, pod?.serverAgeMs ?? details.unreadyMs);
@@ -107,14 +112,16 @@ export function classifyMembers(
         member.server?.state === 'serving' ||
         hasJustRejoined(member),
       unreadyMs,
+      loopMs,
       hasCrashed: hasCrashed(member),
       cannotStart: hasCrashed(member) || isStoppedByFault(member, own),
       hasStarted: details.containers.some((one) => one.isRunning || one.lastExit !== null),
-      hasOwnFault: hasOwnFault(member, own, state),
+      hasOwnFault: loop !== undefined || hasOwnFault(member, own, state),
       mayHoldOnlyCopy: mayHoldOnlyCopy(member, context),
       hasServerWorked,
       hasWorked:
         hasServerWorked ||
+        (loopMs !== null && (ageMs ?? 0) - loopMs > RELATED_WITHIN_MS) ||
         (unreadyMs !== null &&
           restarts < CRASH_LOOP_RESTARTS &&
           (ageMs ?? 0) - unreadyMs > RELATED_WITHIN_MS),
@@ -194,7 +201,8 @@ function determineState(
   // A sidecar from an admission policy is no evidence for or against a change to the StatefulSet.
   if (details.admittedSidecar?.isConfirmed && failsOnlyInAdmittedSidecar(member))
     return 'undecided';
-  if (SERVING_FAULT_CODES.some(hasCause)) return 'failing';
+  if (SERVING_FAULT_CODES.some(hasCause) || context.restartLoops?.has(member.name))
+    return 'failing';
   const inQuorum = isInQuorum(member);
   const isBlamed = causes.some(namesFault);
   if (inQuorum && !isMissedByLeader(member, context.members)) return 'working';

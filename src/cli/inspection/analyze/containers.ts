@@ -1,5 +1,16 @@
 import type { ContainerState } from '../collect/collection.ts';
 
+/** A running container that keeps restarting. */
+export interface RestartLoop {
+  readonly container: ContainerState;
+  readonly exit: NonNullable<ContainerState['lastExit']>;
+  readonly restarts: number;
+  /** The time since the container's last start, or null if it is unknown. */
+  readonly uptimeMs: number | null;
+  /** The length of the previous run, or null if it is unknown. */
+  readonly lastRunMs: number | null;
+}
+
 const STARTING_REASONS = ['', 'ContainerCreating', 'PodInitializing'];
 
 export function isContainerFailing({ role, isReady, reason, lastExit }: ContainerState): boolean {

@@ -26,7 +26,7 @@ import type {
   ProcReadFailureKind,
 } from '../collect/collection.ts';
 import type { MemberList } from '../collect/member-lists.ts';
-import { hasExitedWithError } from './containers.ts';
+import { hasExitedWithError, type RestartLoop } from './containers.ts';
 import type { TimestampedSocketTable } from './paths.ts';
 import type { DiagnosedProblem, NetworkPath } from './schema.ts';
 
@@ -91,6 +91,7 @@ export interface ParsedMemberData extends PodStatusSummary {
   /** The result of searching the server's log for known errors. Null if the log was not read. */
   readonly log: CollectedPod['log'];
   readonly dataLog?: CollectedPod['dataLog'];
+  readonly exitLog?: CollectedPod['exitLog'];
   /** The revision of the StatefulSet's template from which the pod was created. */
   readonly revision?: CollectedPod['revision'];
 }
@@ -292,6 +293,8 @@ export interface AnalysisContext {
   readonly hasPersistentVolumes: boolean;
   /** The pods whose names DNS may still have cached as missing. */
   readonly newPods?: ReadonlySet<string>;
+  /** The servers that work, but keep restarting, by the names of their members. */
+  readonly restartLoops?: ReadonlyMap<string, RestartLoop>;
   /** The list that defines the quorum. Null if it is unknown. */
   readonly voterList: VoterList | null;
 }

@@ -19,6 +19,7 @@ interface SummaryInput extends Pick<CollectedEnsembleData, 'damage' | 'size'> {
   readonly ensemble: EnsembleStatusDocument | null;
   readonly causes: readonly DiagnosedProblem[];
   readonly health: Health;
+  readonly hasRestartLoop: boolean;
   /** True if no server has said which members vote, so that no number of voters may be stated. */
   readonly areVotersAssumed: boolean;
 }
@@ -68,7 +69,7 @@ export function summarizeDiagnosis(input: SummaryInput): SummaryParts {
     state: [
       ...outages,
       causes.length > 0 || health === 'unknown'
-        ? describeQuorum(ensemble, causes, health, input.areVotersAssumed)
+        ? describeQuorum(ensemble, causes, input)
         : formatEnsembleHealthLine(ensemble, Date.parse(ensemble.at)),
     ],
     headlines,
@@ -139,8 +140,7 @@ function selectHeadlines(causes: readonly DiagnosedProblem[]): string[] {
 function describeQuorum(
   ensemble: EnsembleStatusDocument,
   causes: readonly DiagnosedProblem[],
-  health: Health,
-  areVotersAssumed: boolean,
+  { health, areVotersAssumed, hasRestartLoop }: SummaryInput,
 ): string {
   const { summary, size, inQuorum, verdict, leaders, members, quorum } = ensemble;
   if (areVotersAssumed) return summary;
@@ -155,6 +155,9 @@ function describeQuorum(
   if (withoutData !== undefined && size !== null && verdict !== 'broken')
     return `${inQuorum} of ${size} voters in quorum, but ${withoutData} of the data servers ${withoutData === 1 ? 'is' : 'are'} down`;
   const outages = causes.filter(({ code }) => hasTrait(code, 'stops-traffic'));
+  // A member that is about to restart is no margin.
+  if (outages.length === 0 && hasRestartLoop && verdict === 'healthy' && size !== null)
+    return `${inQuorum} of ${size} voters are in the quorum at this moment`;
   if (outages.length === 0 || size === null || verdict === 'broken') return summary;
   const lost = new Set(
     outages.filter(({ code }) => hasTrait(code, 'loses-member')).flatMap((cause) => cause.members),

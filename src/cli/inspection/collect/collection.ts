@@ -113,6 +113,16 @@ const containerState = z.strictObject({
       message: printableTextSchema.optional(),
     })
     .nullable(),
+  /** Present if the container runs and has a `lastExit`. Earlier releases omit it. */
+  runs: z
+    .strictObject({
+      restarts: countSchema,
+      uptimeMs: z.number().nullable(),
+      lastRunMs: z.number().nullable(),
+      /** True if the container has a liveness or startup probe, whose failure restarts it. */
+      hasProbe: z.boolean(),
+    })
+    .optional(),
   memoryLimit: printableTextSchema.nullable(),
   /** The last log lines of a failing container other than the server's. */
   logTail: printableLinesSchema.optional(),
@@ -125,6 +135,8 @@ export const MAX_VOLUMES = 32;
 const podDetails = z.strictObject({
   containers: z.array(containerState),
   isTerminating: z.boolean(),
+  /** The time since the pod's creation. Earlier releases omit it. */
+  ageMs: z.number().optional(),
   /** Present if the pod has a quorum-probe sidecar that the StatefulSet's template lacks. */
   admittedSidecar: z
     .strictObject({
@@ -227,6 +239,8 @@ const pod = z.strictObject({
   log: logResultSchema.nullable().default(null),
   /** The log of the pod's separate data server. It is read only if that server fails, or is a replica that has not synced. */
   dataLog: logResultSchema.optional(),
+  /** The log of the previous run of a server that keeps restarting. */
+  exitLog: logResultSchema.optional(),
   /** The line in which the running server logged that its data differs from the leader's. */
   divergenceLine: printableTextSchema.optional(),
   server: polledStatus.nullable().default(null),

@@ -173,8 +173,10 @@ function readPodDetails(pod: PodObject, profile: Profile, nowMs: number): PodFai
     { reason: status.reason, message: status.message },
     ...(unready?.reason === 'ReadinessGatesNotReady' ? [unready] : []),
   ];
+  const ageMs = measureMs(metadata.creationTimestamp, nowMs);
   return {
     containers: readContainerStates(pod, profile, nowMs),
+    ...(ageMs !== null && { ageMs }),
     isTerminating: Boolean(metadata.deletionTimestamp),
     ...(metadata.deletionTimestamp && {
       finalizers: (metadata.finalizers ?? [])
@@ -199,7 +201,7 @@ function readContainerStates(pod: PodObject, profile: Profile, nowMs: number): C
     ...(pod.status.initContainerStatuses ?? []),
     ...(pod.status.containerStatuses ?? []),
   ];
-  return statuses.map(({ name, ready, state, lastState }) => {
+  return statuses.map(({ name, ready, restartCount, state, lastState }) => {
     const spec = longRunning.find((container) => container.name === name);
     const isRunning = Boolean(state?.running);
     const exit = state?.terminated ?? lastState?.terminated;
@@ -223,6 +225,15 @@ function readContainerStates(pod: PodObject, profile: Profile, nowMs: number): C
             ...(exitMessage !== '' && { message: exitMessage }),
           }
         : null,
+      ...(isRelevant &&
+        isRunning && {
+          runs: {
+            restarts: restartCount,
+            uptimeMs: measureMs(state?.running?.startedAt ?? exit.finishedAt, nowMs),
+            lastRunMs: measureMs(exit.startedAt, Date.parse(exit.finishedAt ?? '')),
+            hasProbe: Boolean(spec?.['livenessProbe'] ?? spec?.['startupProbe']),
+          },
+        }),
       memoryLimit: spec?.resources?.limits?.memory?.toString() ?? null,
     };
   });
@@ -230,7 +241,13 @@ function readContainerStates(pod: PodObject, profile: Profile, nowMs: number): C
 
 /** Returns the milliseconds since a timestamp, or 0 if the timestamp is missing or invalid. */
 function getAgeMs(timestamp: string | null | undefined, nowMs: number): number {
-  return nowMs - Date.parse(timestamp ?? '') || 0;
+  return measureMs(timestamp, nowMs) ?? 0;
+}
+
+/** Returns null if a time is unknown. A container that has never started has the start of 1970 as its start time. */
+function measureMs(start: string | null | undefined, endMs: number): number | null {
+  const startMs = Date.parse(start ?? '');
+  return startMs > 0 && !Number.isNaN(endMs) ? endMs - startMs : null;
 }
 
 /**

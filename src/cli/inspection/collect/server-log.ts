@@ -1,6 +1,7 @@
 import { isOutage } from '../../../model/log-schema.ts';
 import type { Profile } from '../../../model/profile.ts';
 import { PatternTimeoutError } from '../../../util/profile-pattern.ts';
+import type { KubectlResult } from '../../kubernetes/kubectl.ts';
 import { createLogAnalyzer, type LogAnalysis } from '../../logs/analyzer.ts';
 import { describeLogLevel } from '../../logs/detect-system.ts';
 import { readLogLines } from '../../logs/lines.ts';
@@ -16,7 +17,7 @@ export async function scanServerLog(
   { kubectl, gaps }: EvidenceReader,
   pod: string,
   server: ContainerState | undefined,
-  { name, logs: rules }: Profile,
+  profile: Profile,
   sinceTime: string | null = null,
 ): Promise<LogAnalysis | null> {
   if (server === undefined || (!server.isRunning && server.lastExit === null)) return null;
@@ -32,9 +33,32 @@ export async function scanServerLog(
     // has since rejoined the cluster.
     if (server.isRunning) return null;
   }
+  return await analyzeLogs([previous, current], pod, profile, gaps);
+}
+
+/** Searches only the log of a container's previous run, whose error the start of the current run would clear. */
+export async function scanPreviousLog(
+  { kubectl, gaps }: EvidenceReader,
+  pod: string,
+  container: string,
+  profile: Profile,
+): Promise<LogAnalysis | null> {
+  const args = ['logs', pod, '-c', container, LOG_TAIL_FLAG, '--previous'];
+  const result = await kubectl.run(args, LOG_LIMITS);
+  if (result.kind === 'ok') return await analyzeLogs([result], pod, profile, gaps);
+  gaps.add(`${pod}: the previous log cannot be read: ${result.reason}`);
+  return null;
+}
+
+async function analyzeLogs(
+  results: readonly (KubectlResult | null)[],
+  pod: string,
+  { name, logs: rules }: Profile,
+  gaps: EvidenceReader['gaps'],
+): Promise<LogAnalysis | null> {
   const analyzer = createLogAnalyzer(rules);
   try {
-    for (const result of [previous, current]) {
+    for (const result of results) {
       if (result?.kind !== 'ok' || isLogMissing(result.out)) continue;
       await readLogLines([result.out], analyzer.push);
     }

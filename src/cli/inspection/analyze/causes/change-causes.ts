@@ -26,7 +26,19 @@ const SECRET_FIELD = /^[^ ]*(?:(?<!imagePull)secret|password)/i;
 const SECRET_CAUTION =
   'If a password has changed, the new pods cannot log in to the old ones. In that case, first restore the previous password in its Secret, because a rollback does not restore it. ';
 
+/**
+ * A member that works between its restarts counts as failing, unless a change separates it from members that
+ * do not work at all. Those have the graver fault, and the restarts may be an effect of it.
+ */
 export function findChanges(context: ChangeContext): Change[] {
+  const members = context.members.map(
+    (one): ComparedMember => (one.loopMs === null ? one : { ...one, state: 'working' }),
+  );
+  const graver = compareMembers({ ...context, members });
+  return graver.some(({ timing }) => timing === 'separates') ? graver : compareMembers(context);
+}
+
+function compareMembers(context: ChangeContext): Change[] {
   const revisions = new Set(context.members.flatMap(({ revision }) => revision ?? []));
   // The pods that an operator creates without a StatefulSet have no revision.
   const shareTemplate =
@@ -203,9 +215,9 @@ function selectAffected(
   if (failsWithoutChange(changed, others, changeAgeMs)) return none;
   const started = changed.filter(({ isDown, hasCrashed }) => !isDown || hasCrashed);
   if (started.length > 0 && started.every(({ hasServerWorked }) => hasServerWorked)) return none;
-  const soonAfter = recent.filter(({ unreadyMs, ageMs }) => {
+  const soonAfter = recent.filter(({ unreadyMs, loopMs, ageMs }) => {
     const sinceMs = changeAgeMs ?? ageMs;
-    return sinceMs !== null && sinceMs - (unreadyMs ?? 0) <= RELATED_WITHIN_MS;
+    return sinceMs !== null && sinceMs - Math.max(unreadyMs ?? 0, loopMs ?? 0) <= RELATED_WITHIN_MS;
   });
   // A server that still runs without the change, beside pods that cannot start with it, is a comparison too.
   const isSeparated =
@@ -257,7 +269,8 @@ function isWorking({ state }: ComparedMember): boolean {
 
 /** A ready pod that could not be read is still a better reference than the timing alone. */
 function mayWork(member: ComparedMember): boolean {
-  return isWorking(member) || (member.mayVote && member.unreadyMs === null);
+  const { mayVote, unreadyMs, loopMs } = member;
+  return isWorking(member) || (mayVote && unreadyMs === null && loopMs === null);
 }
 
 function isFailingOrBlamed(member: ComparedMember): boolean {

@@ -1,6 +1,6 @@
 import { formatRemedy } from '../../../../problems/cause-remedies.ts';
 import { REPLACE_POD_ADVICE } from '../../../../problems/remedy.ts';
-import type { PodFailureDetails } from '../../collect/collection.ts';
+import type { ContainerState, PodFailureDetails } from '../../collect/collection.ts';
 import {
   type EvaluatedMember,
   findServerContainerState,
@@ -25,6 +25,16 @@ function isBeingCreated({ phase, addresses }: EvaluatedMember): boolean {
 }
 
 const UNBOUND_CLAIM = /^FailedScheduling:.* unbound .*PersistentVolumeClaims/;
+
+const PROBE_KILL_EVENT = /^Killing: .*failed (liveness|startup) probe/;
+
+export const PROBE_KILL = {
+  code: 'liveness-probe-failed',
+  title: 'the kubelet restarts the server because a liveness or startup probe fails',
+  cause:
+    'The liveness or startup probe is misconfigured, depends on the quorum, or gives the server too little time to load its data.',
+  remedy: formatRemedy('liveness-probe-failed'),
+} as const;
 
 const EVENT_RULES: readonly EventRule[] = [
   {
@@ -128,13 +138,9 @@ const EVENT_RULES: readonly EventRule[] = [
     remedy: formatRemedy('node-not-ready'),
   },
   {
-    code: 'liveness-probe-failed',
-    pattern: /^Killing: .*failed (?:liveness|startup) probe/,
-    appliesTo: wasServerKilled,
-    title: 'the kubelet restarts the server because a liveness or startup probe fails',
-    cause:
-      'The liveness or startup probe is misconfigured, depends on the quorum, or gives the server too little time to load its data.',
-    remedy: formatRemedy('liveness-probe-failed'),
+    ...PROBE_KILL,
+    pattern: PROBE_KILL_EVENT,
+    appliesTo: (member, event) => wasKilled(findServerContainerState(member), event),
   },
 ];
 
@@ -145,10 +151,31 @@ const EVENT_RULES: readonly EventRule[] = [
 const KUBELET_KILL_EXIT_CODES = [0, 137, 143];
 
 /** The event names its container, which may be a sidecar. */
-function wasServerKilled(member: EvaluatedMember, event: string): boolean {
-  const server = findServerContainerState(member);
-  if (!server?.lastExit || !event.includes(` ${server.name} failed `)) return false;
-  return KUBELET_KILL_EXIT_CODES.includes(server.lastExit.code);
+function wasKilled(container: ContainerState | undefined, event: string): boolean {
+  if (!container?.lastExit || !event.includes(` ${container.name} failed `)) return false;
+  return KUBELET_KILL_EXIT_CODES.includes(container.lastExit.code);
+}
+
+/** Explains a container's last exit if an event shows that a failed probe caused it. */
+export function explainProbeKill(
+  member: EvaluatedMember,
+  container: ContainerState,
+): MemberFailureExplanation | null {
+  const summary = member.details.events
+    .map(formatEvent)
+    .find((event) => PROBE_KILL_EVENT.test(event) && wasKilled(container, event));
+  if (summary === undefined) return null;
+  const evidence = quoteProbeFailure(member, summary);
+  return { ...PROBE_KILL, member: member.name, summary, evidence };
+}
+
+/** If the event reports a kill after a failed probe, returns the kubelet's latest message with that probe's output. */
+function quoteProbeFailure({ details }: EvaluatedMember, event: string): string[] {
+  const kind = PROBE_KILL_EVENT.exec(event)?.[1];
+  const failure = details.events.find(
+    ({ message }) => kind !== undefined && message.toLowerCase().startsWith(`${kind} probe `),
+  );
+  return failure === undefined ? [] : [failure.message];
 }
 
 function formatEvent({ reason, message }: PodEvent): string {
@@ -201,7 +228,8 @@ export function explainEvents(member: EvaluatedMember): MemberFailureExplanation
     const rule = EVENT_RULES.find(({ pattern }) => pattern.test(summary));
     if (!rule?.appliesTo(member, summary)) return [];
     const { code, title, cause, remedy } = rule;
-    return { code, title, cause, remedy, member: member.name, summary, evidence: [] };
+    const evidence = quoteProbeFailure(member, summary);
+    return { code, title, cause, remedy, member: member.name, summary, evidence };
   });
   const [first] = explanations;
   if (first === undefined) return null;

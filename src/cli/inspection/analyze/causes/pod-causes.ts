@@ -19,12 +19,14 @@ import type { MemberFailureExplanation } from '../explanations.ts';
 import type { DiagnosedProblem } from '../schema.ts';
 import { explainEvents } from './event-causes.ts';
 import { explainExit, explainLog, isQuotedError, mergeExplanationsByQuote } from './log-causes.ts';
+import { explainRestartLoop } from './restart-causes.ts';
 
 /**
  * Searches the container states, server logs and Kubernetes events for the reasons why members are
- * not in the quorum.
+ * not in the quorum, or keep restarting.
  */
-export function findPodFailureCauses({ members, namespace }: AnalysisContext): DiagnosedProblem[] {
+export function findPodFailureCauses(context: AnalysisContext): DiagnosedProblem[] {
+  const { members, namespace } = context;
   const explanations = members.flatMap((member) => {
     if (!isFailing(member, members)) return [];
     // Ignore an earlier crash if the server is running and has recovered. A server has recovered if
@@ -51,7 +53,19 @@ export function findPodFailureCauses({ members, namespace }: AnalysisContext): D
     if (isLogConclusive) return fromLog;
     return fromKubernetes ?? explainReturnedCommand(member, fromLog) ?? fromLog ?? [];
   });
-  return mergeExplanationsByQuote([...explanations, ...members.flatMap(explainDataServer)]);
+  const failures = [...explanations, ...members.flatMap(explainDataServer)];
+  return mergeExplanationsByQuote([...failures, ...explainRestartLoops(context, failures)]);
+}
+
+function explainRestartLoops(
+  { members, restartLoops, profile }: AnalysisContext,
+  failures: readonly MemberFailureExplanation[],
+): MemberFailureExplanation[] {
+  return members.flatMap((member) => {
+    const loop = restartLoops?.get(member.name);
+    if (!loop || failures.some((one) => one.member === member.name && !one.follows)) return [];
+    return explainRestartLoop(member, loop, explainContainer(member.name, loop.container), profile);
+  });
 }
 
 /** A pod's separate data server is a server like the voter, so the same signatures explain its exit. */

@@ -17,7 +17,7 @@ const DATA_PATH = /data|repositor|^\/(?:var\/lib|bitnami)\//i;
  * because the copy in a folder that an earlier release saved lacks the field.
  */
 export function advisesChangingData(
-  { code }: DiagnosedProblem,
+  { code }: Pick<DiagnosedProblem, 'code'>,
   { logs }: Pick<Profile, 'logs'>,
 ): boolean {
   const signatures = logs?.signatures.filter((signature) => signature.code === code) ?? [];
