@@ -20,6 +20,7 @@ import {
 import { adviseOnResources } from './fit.ts';
 import type { Manifests } from './grouped-manifests.ts';
 import { listHeldContainers } from './hold.ts';
+import { warnAboutLivenessProbes } from './liveness.ts';
 import { adviseOnLogin, hasLogin, needsStatusForVoters } from './login.ts';
 import { findServerInTemplate, listAppContainers, type StatefulSet } from './manifest.ts';
 import { adviseOnMembersFile } from './members-file.ts';
@@ -62,6 +63,7 @@ export function listInjectionWarnings(
     plan.gate && warnAboutWaitingForPeers(set, manifests),
     warnAboutTooFewVoters(set, plan, manifests),
     warnAboutTiebreaker(set, plan, manifests),
+    ...(noQuorum === null ? warnAboutLivenessProbes(set, plan, manifests) : []),
     ...warnAboutDisruptionBudgets(set, plan, manifests),
     ...adviseOnUpdateStrategy(set, plan, switchesToOnDelete),
     adviseOnConfigMaps(set, plan, manifests),

@@ -28,9 +28,12 @@ function countNames(list: string | undefined): number {
   return new Set(list?.match(/[^,\s]+/g)).size;
 }
 
-function countVoters(set: StatefulSet, { overrides }: Ensemble): number {
-  const members = countNames(overrides.QUORUM_PROBE_MEMBERS) || (set.spec.replicas ?? 1);
-  return members - countNames(overrides.QUORUM_PROBE_OBSERVERS);
+export function countMembers(set: StatefulSet, { overrides }: Ensemble): number {
+  return countNames(overrides.QUORUM_PROBE_MEMBERS) || (set.spec.replicas ?? 1);
+}
+
+function countVoters(set: StatefulSet, ensemble: Ensemble): number {
+  return countMembers(set, ensemble) - countNames(ensemble.overrides.QUORUM_PROBE_OBSERVERS);
 }
 
 /** Returns the size of the ensemble, or `null` if stopping this set's pods cannot cost a quorum. */

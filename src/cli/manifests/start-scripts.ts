@@ -153,14 +153,14 @@ function isRunBy(file: string, commands: readonly { readonly text: string }[]): 
   return commands.some(({ text }) => text.includes(`/${file}`));
 }
 
-function splitScript(text: string): string[] {
+export function splitScript(text: string): string[] {
   return text
     .replace(/\\\r?\n/g, ' ')
     .split('\n')
     .map((line) => line.slice(0, MAX_LINE_LENGTH).replace(/(?:^|\s)#.*/, ''));
 }
 
-function listAssignments(line: string): (readonly [name: string, value: string])[] {
+export function listAssignments(line: string): (readonly [name: string, value: string])[] {
   return [...line.matchAll(ASSIGNMENT), ...line.matchAll(LOOP_OVER_NAMES)].flatMap(
     ([, name = '', written = '']) => {
       const value = written.replace(/["']/g, '');
@@ -173,7 +173,7 @@ function listAssignments(line: string): (readonly [name: string, value: string])
   );
 }
 
-function expandVariables(script: string, variables: ReadonlyMap<string, string>): string {
+export function expandVariables(script: string, variables: ReadonlyMap<string, string>): string {
   let { length } = script;
   const expand = (reference: string, ...groups: (string | undefined)[]): string => {
     const [bare, parenthesized, braced, fallback] = groups;
