@@ -60,6 +60,7 @@ export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
       paths: [
         'cli/inspection/collect/connection-test.test.ts',
         'cli/inspection/collect/kubectl.test.ts',
+        'cli/inspection/collect/port-forward.test.ts',
         'commands/scan/scan-program.test.ts',
         'commands/serve/serve-asked.test.ts',
         'commands/serve/serve-memory.test.ts',

@@ -1,5 +1,6 @@
 import { type ChildProcess, type ChildProcessByStdio, execFile, spawn } from 'node:child_process';
 import type { Readable } from 'node:stream';
+import { setTimeout as delay } from 'node:timers/promises';
 import { createBoundedBuffer } from '../../collectors/bounded.ts';
 import { limitConcurrency } from '../../util/concurrency.ts';
 import { sanitizeLine } from '../../util/terminal.ts';
@@ -49,6 +50,8 @@ interface CallLimits {
 export interface PortForward {
   readonly port: number;
   close(): void;
+  /** Resolves to kubectl's error if it has exited or does so within the timeout, and otherwise to null. */
+  waitForExit?(timeoutMs: number): Promise<string | null>;
 }
 
 /** Runs the user's kubectl against the selected cluster and namespace. */
@@ -293,6 +296,13 @@ function waitForPortForward(
       createBoundedBuffer(MAX_STDERR_BYTES),
     ];
     const close = (): void => void child.kill('SIGKILL');
+    const exit = new Promise<string>((resolveExit) =>
+      child.on('close', (code) =>
+        resolveExit(parseKubectlError(stderr.text(), code, Buffer.alloc(0)).reason),
+      ),
+    );
+    const waitForExit = (waitMs: number): Promise<string | null> =>
+      Promise.race([exit, delay(waitMs, null, { ref: false })]);
     const fail = (reason: string): void => {
       clearTimeout(deadline);
       close();
@@ -307,12 +317,10 @@ function waitForPortForward(
       const [, port] = /^Forwarding from 127\.0\.0\.1:(\d+) -> /m.exec(printed.text()) ?? [];
       if (port === undefined) return;
       clearTimeout(deadline);
-      resolve({ port: Number(port), close });
+      resolve({ port: Number(port), close, waitForExit });
     });
     child.stderr.on('data', (chunk: Buffer) => stderr.add(chunk));
     child.on('error', ({ code }: NodeJS.ErrnoException) => fail(describeSpawnError(program, code)));
-    child.on('close', (code) =>
-      fail(parseKubectlError(stderr.text(), code, Buffer.alloc(0)).reason),
-    );
+    void exit.then(fail);
   });
 }

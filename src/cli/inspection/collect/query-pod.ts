@@ -56,6 +56,8 @@ interface PodQuery extends DataCollectionDependencies {
 }
 
 const PORT_FORWARD_TIMEOUT_MS = 12_000;
+/** kubectl closes its connections shortly before it exits. */
+const EXIT_WAIT_MS = 500;
 export const SERVER_TIMEOUT_MS = 3_000;
 
 /**
@@ -93,30 +95,51 @@ export async function queryPodStatusEndpoints(
   return { ...responses, report, sidecarFindings: findings, sidecarState: state };
 }
 
+type Forwarded<Response> =
+  | {
+      readonly response: Response;
+      /** Present if the request has failed and kubectl has exited. */
+      readonly exitReason?: string;
+    }
+  | { readonly error: string };
+
 /**
  * Runs `request` through a new `kubectl port-forward` to the pod. Port-forwards are not shared,
- * because kubectl exits as soon as the pod refuses one connection.
+ * because kubectl exits as soon as the pod refuses or resets one connection, even after a complete
+ * response. If `hasFailed` accepts the response and kubectl has exited, the request is repeated once.
  */
 export async function withPortForward<Response>(
   { kubectl, pod }: Pick<PodQuery, 'kubectl' | 'pod'>,
   port: number,
   request: (localPort: number) => Promise<Response>,
-): Promise<{ readonly response: Response } | { readonly error: string }> {
-  const forward = await kubectl.forward(pod.metadata.name, port, PORT_FORWARD_TIMEOUT_MS);
-  if (typeof forward === 'string') return { error: forward };
-  try {
-    return { response: await request(forward.port) };
-  } finally {
-    forward.close();
+  hasFailed: (response: Response) => boolean = () => false,
+): Promise<Forwarded<Response>> {
+  async function attempt(): Promise<Forwarded<Response>> {
+    const forward = await kubectl.forward(pod.metadata.name, port, PORT_FORWARD_TIMEOUT_MS);
+    if (typeof forward === 'string') return { error: forward };
+    try {
+      const response = await request(forward.port);
+      const exitReason = hasFailed(response) && (await forward.waitForExit?.(EXIT_WAIT_MS));
+      return { response, ...(exitReason && { exitReason }) };
+    } finally {
+      forward.close();
+    }
   }
+  const first = await attempt();
+  if ('error' in first || first.exitReason === undefined) return first;
+  const second = await attempt();
+  return 'error' in second ? first : second;
 }
 
 async function queryProbe(query: PodQuery): Promise<SidecarReport | null> {
   const { kubectl, pod, profile, reportGap } = query;
   const port = findQuorumProbeSidecarPort(pod, profile);
   if (port === null) return null;
-  const result = await withPortForward(query, port, (localPort) =>
-    fetchSidecarReport(pod.metadata.name, localPort, query.readsHistory),
+  const result = await withPortForward(
+    query,
+    port,
+    (localPort) => fetchSidecarReport(pod.metadata.name, localPort, query.readsHistory),
+    (report) => typeof report === 'string',
   );
   const report =
     'error' in result ? await fetchSidecarReportViaApiServer(kubectl, pod, port) : result.response;
@@ -131,8 +154,11 @@ async function queryEnvoy(query: PodQuery): Promise<EnvoyResponse | null> {
   if (proxy === null) return null;
   const fromAgent = await queryIstioAgent(query, proxy.container);
   if (fromAgent.kind === 'answered') return fromAgent;
-  const result = await withPortForward(query, proxy.port, (port) =>
-    queryMeshProxy(profile, { port }),
+  const result = await withPortForward(
+    query,
+    proxy.port,
+    (port) => queryMeshProxy(profile, { port }),
+    ({ kind }) => kind === 'failed',
   );
   if ('error' in result) {
     reportGap(`the mesh proxy could not be queried: ${result.error}`);
@@ -181,7 +207,18 @@ async function queryServer(query: PodQuery): Promise<ServerResponses> {
   // profile lists the plaintext port before the TLS port.
   const port = listStatusPorts(profile).at(serverClient?.tls ? -1 : 0);
   if (profile.status === undefined || port === undefined) return NO_STATUS;
-  const result = await withPortForward(query, port, (localPort) => pollServers(query, localPort));
+  // An answer in either attempt shows that the login and the TLS settings work.
+  let hadAnswered = false;
+  const result = await withPortForward(
+    query,
+    port,
+    async (localPort) => {
+      const response = await pollServers(query, localPort);
+      hadAnswered ||= response.hadAnswered === true;
+      return response;
+    },
+    ({ server }) => server.status.state === 'unknown',
+  );
   if ('error' in result) {
     reportGap(`the server could not be queried: ${result.error}`);
     const statusGap: CollectedPod['statusGap'] = isForbiddenReason(result.error)
@@ -189,7 +226,7 @@ async function queryServer(query: PodQuery): Promise<ServerResponses> {
       : { kind: 'failed', reason: result.error };
     return { srvr: null, server: null, statusGap };
   }
-  const { srvr, server, hadAnswered } = result.response;
+  const { srvr, server } = result.response;
   const { state, reason, replication } = server.status;
   const isRejected = state === 'unauthorized' || replication?.isDenied === true;
   const advice = adviseOnGivenLogin({ ...query.login, serverClient }, profile, isRejected);
@@ -199,12 +236,24 @@ async function queryServer(query: PodQuery): Promise<ServerResponses> {
   // A server that repeatedly accepts the request and never answers is not serving. For example, a
   // member that belongs to another cluster has working peer connections but serves no client.
   if (state === 'unresponsive' && !isServerFaultUnconfirmed({ ...server, atMs: 0 }))
-    return { srvr, server, ...(hadAnswered && { hadAnswered }) };
+    return { srvr, server, ...(hadAnswered ? { hadAnswered } : {}) };
   // Report any other failed request as missing data rather than as a server failure, because the
   // fault may be in `kubectl port-forward`.
   const remedy = advice?.replace(/^[A-Z]/, (letter) => letter.toLowerCase()) ?? null;
   const hint = state === 'unauthorized' ? `; ${remedy ?? SET_LOGIN}` : '';
-  const gap = classifyStatusGap(server.status, serverClient, remedy, hadAnswered === true);
+  const gap = classifyStatusGap(server.status, serverClient, remedy, hadAnswered);
+  const unanswered = {
+    srvr,
+    server: null,
+    ...(hadAnswered ? { hadAnswered } : {}),
+    ...(replication && { dataServer: replication }),
+  };
+  // Once kubectl has exited, its local port refuses connections, which says nothing about the server.
+  if (gap.kind === 'failed' && result.exitReason !== undefined) {
+    const exit = `kubectl port-forward exited, and restarting it did not help (${result.exitReason})`;
+    reportGap(`the server could not be queried: ${exit}`);
+    return { ...unanswered, statusGap: { kind: 'failed', reason: exit } };
+  }
   // Any response shows that the port-forward has reached the server.
   const isUnanswered = state === 'unknown' && gap.kind !== 'failed' && gap.kind !== 'unavailable';
   const address = isUnanswered
@@ -215,11 +264,8 @@ async function queryServer(query: PodQuery): Promise<ServerResponses> {
     `the server listens only on ${address}, but kubectl port-forward connects to the pod's loopback address; make the server also listen on loopback port ${port}`;
   reportGap(`the server returned no status on port ${port}: ${unreachable ?? reason}${hint}`);
   return {
-    srvr,
-    server: null,
+    ...unanswered,
     statusGap: unreachable ? { ...gap, reason: unreachable, isClosedOnLoopback: true } : gap,
-    ...(hadAnswered && { hadAnswered }),
-    ...(replication && { dataServer: replication }),
   };
 }
 
@@ -250,7 +296,12 @@ function classifyStatusGap(
 async function pollServers(query: PodQuery, port: number): ReturnType<typeof pollServer> {
   const dataPort = listDataServerPorts(query.profile).at(query.serverClient?.tls ? -1 : 0);
   if (dataPort === undefined) return await pollServer(query, port);
-  const result = await withPortForward(query, dataPort, (local) => pollServer(query, port, local));
+  const result = await withPortForward(
+    query,
+    dataPort,
+    (local) => pollServer(query, port, local),
+    ({ server: { status } }) => isReadable(status) && status.replication?.role === 'unknown',
+  );
   return 'error' in result ? await pollServer(query, port) : result.response;
 }
 
