@@ -34,7 +34,7 @@ import {
   fetchEnsembleKubernetesObjects,
 } from './collect/locate.ts';
 import type { GivenLogin } from './collect/login-advice.ts';
-import { usesHostNames } from './collect/member-hosts.ts';
+import { listMemberHostNames, usesHostNames } from './collect/member-hosts.ts';
 import { fetchMeshResources } from './collect/mesh-resources.ts';
 import type { DataCollectionDependencies } from './collect/read-pod.ts';
 import { parseCollectedData } from './decode.ts';
@@ -109,6 +109,7 @@ async function collectAndAnalyze(
         kubelets,
         mesh: explained.meshResources?.isAmbient ? 'istio-ambient' : inspection.diagnosis.mesh,
         usesHostNames: usesHostNames(located, collected),
+        hostNames: listMemberHostNames(collected),
         memory: request.policyMemory ?? createPolicyCheckMemory(),
         nowMs: dependencies.clock(),
       }),

@@ -27,8 +27,8 @@ import { type PodEvent, readPodEvents } from './collect/pod-events.ts';
 import {
   checkClusterDns,
   describeOwnDnsSettings,
-  lookUpInContainer,
   type ResolverState,
+  testResolver,
 } from './collect/resolver.ts';
 import { scanPreviousLog, scanServerLog } from './collect/server-log.ts';
 
@@ -76,7 +76,7 @@ export async function addLogsAndEvents(
     hasClusterDns ??= checkClusterDns(kubectl);
     const lookup =
       server && dnsName
-        ? await lookUpInContainer(kubelets.getClient(pod), name, server.name, dnsName)
+        ? (await testResolver(kubelets.getClient(pod), pod, server.name, dnsName)).lookup
         : 'unknown';
     return {
       // A working resolver may not know a new pod's name yet.

@@ -53,6 +53,8 @@ export const RULE_FIELDS = { Ingress: 'ingress', Egress: 'egress' } as const;
 export const NAMESPACE_NAME_LABEL = 'kubernetes.io/metadata.name';
 
 const DNS_PORT = 53;
+/** OpenShift's DNS Service forwards port 53 to this port of its pods, which is the one that a policy sees. */
+const OPENSHIFT_DNS_PORT = 5353;
 
 type Labels = Readonly<Record<string, unknown>>;
 
@@ -135,8 +137,11 @@ export function evaluateDnsEgress(
 ): NetworkPolicyVerdict {
   return evaluateNetworkPolicies(policies, describePod(pod), 'Egress', (rule) =>
     matchAll([
-      // CoreDNS declares its UDP port under this name.
-      allowsPort(rule, DNS_PORT, 'dns', 'UDP'),
+      // CoreDNS declares its UDP port under this name. Only a lookup shows whether it uses the other port.
+      matchAny([
+        allowsPort(rule, DNS_PORT, 'dns', 'UDP'),
+        allowsPort(rule, OPENSHIFT_DNS_PORT, undefined, 'UDP') && null,
+      ]),
       matchIfListed(rule.to, ({ namespaceSelector, ipBlock }) =>
         namespaceSelector || ipBlock ? null : false,
       ),

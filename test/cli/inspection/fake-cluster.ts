@@ -38,8 +38,8 @@ export interface RecordedPod {
   readonly exec?: string;
   /** The contents of the container's cpu.stat. */
   readonly cpuStat?: string;
-  /** The exit code of `getent`. By default, the image lacks that program. */
-  readonly getentExitCode?: number;
+  /** The exit code of `getent`, which can depend on the name. By default, the image lacks that program. */
+  readonly getentExitCode?: number | ((name: string) => number);
   /** Answers a test connection with the program's error, or with null if it works. By default, no program can make one. */
   readonly connect?: (test: {
     container: string;
@@ -329,7 +329,9 @@ function exec(
     return { kind: 'ok', out: Buffer.from(one.admin(args.at(-1) ?? '')) };
   }
   if (args.includes('getent')) {
-    const code = one.getentExitCode ?? 127;
+    const { getentExitCode = 127 } = one;
+    const code =
+      typeof getentExitCode === 'number' ? getentExitCode : getentExitCode(args.at(-1) ?? '');
     return code === 0
       ? { kind: 'ok', out: EMPTY_OUTPUT }
       : parseKubectlError(`command terminated with exit code ${code}`, code, EMPTY_OUTPUT);

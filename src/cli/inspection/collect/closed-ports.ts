@@ -62,6 +62,7 @@ interface PortCheckInput {
   readonly kubelets: KubeletRequests;
   readonly mesh: MeshKind;
   readonly usesHostNames: boolean;
+  readonly hostNames: readonly string[];
   readonly memory: PolicyCheckMemory;
   readonly nowMs: number;
 }
@@ -110,7 +111,7 @@ export async function checkNetworkPolicies(
   const [peers, clients, dns] = await Promise.all([
     isAmbient ? null : checkPeerPorts(check),
     isAmbient ? null : checkClientPorts(check),
-    checkDnsEgress({ ...check, pods }),
+    checkDnsEgress({ ...check, pods, serviceName: set?.spec.serviceName }),
   ]);
   if (!peers && !clients && !dns) return null;
   return {

@@ -1,6 +1,8 @@
 /** Checks whether members whose egress is isolated can still reach DNS, for which Kubernetes makes no exception. */
+
+import { stripDomain } from '../../../model/member-names.ts';
 import { ADMIN_PORT_BY_MESH_CONTAINER } from '../../../profiles/detect.ts';
-import { sanitizeLine } from '../../../util/terminal.ts';
+import { joinWithAnd, sanitizeLine } from '../../../util/terminal.ts';
 import type { Kubectl } from '../../kubernetes/kubectl.ts';
 import { evaluateDnsEgress, type NetworkPolicy } from '../../kubernetes/network-policies.ts';
 import type { PodObject } from '../../kubernetes/objects.ts';
@@ -9,15 +11,7 @@ import { listNames } from './ambient-policies.ts';
 import type { DnsEgress } from './collection.ts';
 import type { KubeletRequests } from './kubelet-requests.ts';
 import { isPodRunning } from './read-pod.ts';
-import {
-  checkClusterDns,
-  describeOwnDnsSettings,
-  lookUpInContainer,
-  type ResolverState,
-} from './resolver.ts';
-
-/** This name exists in every cluster, so a failed lookup cannot mean that a member has no record. */
-const TEST_NAME = 'kubernetes.default.svc';
+import { checkClusterDns, describeOwnDnsSettings, testResolver } from './resolver.ts';
 
 interface DnsCheck {
   readonly policies: readonly NetworkPolicy[];
@@ -25,6 +19,9 @@ interface DnsCheck {
   readonly kubectl: Kubectl;
   readonly kubelets: KubeletRequests;
   readonly usesHostNames: boolean;
+  /** The names in the member lists. */
+  readonly hostNames: readonly string[];
+  readonly serviceName: string | null | undefined;
 }
 
 /** Returns null if the policies allow DNS, or if they may allow it and a lookup has worked. */
@@ -58,35 +55,42 @@ function readCreatedAt({ metadata }: PodObject): string {
 
 async function testLookup(
   pod: PodObject | undefined,
-  { kubectl, kubelets }: DnsCheck,
+  check: DnsCheck,
 ): Promise<{ readonly test: DnsEgress['test']; readonly detail: string }> {
   if (pod === undefined)
     return { test: 'untested', detail: "no running member uses the cluster's DNS" };
   const { name } = pod.metadata;
-  const lookup = await lookUpInPod(pod, kubelets);
-  if (lookup === 'resolved')
-    return { test: 'passed', detail: `a lookup of ${TEST_NAME} in ${name} worked` };
-  if (lookup === 'unknown')
-    return { test: 'untested', detail: `no container of ${name} can run getent` };
-  return (await checkClusterDns(kubectl)) === false
-    ? { test: 'untested', detail: "the cluster's DNS has no ready pod" }
-    : { test: 'failed', detail: `two lookups of ${TEST_NAME} in ${name} failed` };
-}
-
-async function lookUpInPod(
-  pod: PodObject,
-  kubelets: KubeletRequests,
-): Promise<ResolverState['lookup']> {
+  const host = choosePeerName(pod, check);
   // The lookups of a mesh proxy's own user bypass the mesh's DNS capture, unlike those of the server.
   const containers = listLongRunningContainers(pod).filter(
-    ({ name }) => !ADMIN_PORT_BY_MESH_CONTAINER.has(name),
+    (container) => !ADMIN_PORT_BY_MESH_CONTAINER.has(container.name),
   );
-  for (const { name } of containers) {
-    const lookUp = () =>
-      lookUpInContainer(kubelets.getClient(pod), pod.metadata.name, name, TEST_NAME);
-    const result = await lookUp();
-    // A lookup sends each query only once, so one lost packet can fail it.
-    if (result !== 'unknown') return result === 'failed' ? await lookUp() : result;
+  for (const container of containers) {
+    const { lookup, names } = await testResolver(
+      check.kubelets.getClient(pod),
+      pod,
+      container.name,
+      host,
+    );
+    if (lookup === 'unknown') continue;
+    const subject = `${joinWithAnd(names)} in ${name}`;
+    if (lookup === 'resolved') return { test: 'passed', detail: `a lookup of ${subject} worked` };
+    return (await checkClusterDns(check.kubectl)) === false
+      ? { test: 'untested', detail: "the cluster's DNS has no ready pod" }
+      : { test: 'failed', detail: `the lookups of ${subject} failed` };
   }
-  return 'unknown';
+  return { test: 'untested', detail: `no container of ${name} can run getent` };
+}
+
+/**
+ * Prefers the name of the oldest running peer, which DNS has had most time to publish. Without a member list,
+ * the members find each other through their Service.
+ */
+function choosePeerName(pod: PodObject, { pods, hostNames, serviceName }: DnsCheck): string {
+  const [peerName] = pods
+    // A pod's own name is in its /etc/hosts, so it tests nothing.
+    .filter((peer) => peer !== pod && isPodRunning(peer))
+    .sort((a, b) => readCreatedAt(a).localeCompare(readCreatedAt(b)))
+    .flatMap(({ metadata }) => hostNames.filter((host) => stripDomain(host) === metadata.name));
+  return peerName ?? (serviceName || 'kubernetes.default');
 }

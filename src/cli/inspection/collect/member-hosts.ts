@@ -21,6 +21,18 @@ export function usesHostNames(
   );
 }
 
+/** Lists the host names in the member lists, as the servers look them up. */
+export function listMemberHostNames({ pods }: CollectedEnsembleData): string[] {
+  const hosts = pods
+    .flatMap(({ configuredMembers, server }) => [
+      ...(server?.status.members ?? []),
+      ...(configuredMembers ?? []),
+    ])
+    .flatMap(({ hosts }) => hosts);
+  // A server is the source of these names, and each may become the argument of a command.
+  return [...new Set(hosts)].filter((host) => isIP(host) === 0 && /^[a-z0-9][\w.-]*$/i.test(host));
+}
+
 /** Returns true if a setting or a start script has the StatefulSet's Service in a host name, such as that of a seed. */
 export function mentionsHeadlessService({
   set,

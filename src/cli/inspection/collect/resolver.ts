@@ -1,4 +1,5 @@
 /** Collects the evidence that tells a fault of DNS itself from a wrong name. */
+import * as z from 'zod';
 import { DEFAULT_KUBECTL_LIMITS, getObjects, type Kubectl } from '../../kubernetes/kubectl.ts';
 import { type PodObject, parseEndpointSlices } from '../../kubernetes/objects.ts';
 import type { PodFailureDetails } from './collection.ts';
@@ -22,8 +23,42 @@ export async function checkClusterDns(kubectl: Kubectl): Promise<boolean | null>
   );
 }
 
-/** Looks up a published name in a running container. The result is unknown if the image lacks `getent`. */
-export async function lookUpInContainer(
+const dnsConfigSchema = z.object({
+  options: z.array(z.object({ name: z.string(), value: z.coerce.number().catch(1) })),
+});
+
+/**
+ * Tests a running container's resolver with a member's name. That name may have no record, and one lost packet
+ * can fail a lookup, so the resolver has failed only if it does not find the API server's Service either.
+ * The result is unknown if the image lacks `getent`.
+ */
+export async function testResolver(
+  kubectl: Kubectl,
+  pod: PodObject,
+  container: string,
+  memberName: string,
+): Promise<{ readonly lookup: ResolverState['lookup']; readonly names: readonly string[] }> {
+  const lookUp = (name: string) => lookUpInContainer(kubectl, pod.metadata.name, container, name);
+  const lookup = await lookUp(memberName);
+  if (lookup !== 'failed') return { lookup, names: [memberName] };
+  const apiName = chooseApiServerName(pod, memberName);
+  const second = await lookUp(apiName);
+  return { lookup: second, names: second === 'failed' ? [memberName, apiName] : [apiName] };
+}
+
+/**
+ * The relative name works with any cluster domain. But musl applies no search domain to a name that has at least
+ * `ndots` dots, so a pod with a lower limit needs the absolute name.
+ */
+function chooseApiServerName({ spec }: PodObject, memberName: string): string {
+  const { options = [] } = dnsConfigSchema.safeParse(spec['dnsConfig']).data ?? {};
+  const ndots = options.findLast(({ name }) => name === 'ndots')?.value;
+  if (ndots === undefined || ndots > 1) return 'kubernetes.default';
+  const domain = /\.svc\.(.+?)\.?$/.exec(memberName)?.[1] ?? 'cluster.local';
+  return `kubernetes.default.svc.${domain}.`;
+}
+
+async function lookUpInContainer(
   kubectl: Kubectl,
   pod: string,
   container: string,

@@ -113,7 +113,7 @@ function explainResolver(
   }
   return {
     cause:
-      "The cluster's DNS is down, a NetworkPolicy or firewall blocks port 53, or the pod's dnsPolicy bypasses that DNS.",
+      "The cluster's DNS is down, a NetworkPolicy or firewall blocks port 53 (5353 on OpenShift), or the pod's dnsPolicy bypasses that DNS.",
     remedy: formatRemedy('dns-unavailable'),
   };
 }

@@ -18,7 +18,7 @@ const SUBJECTS = {
   },
 } as const;
 
-const DNS_RULE = "the cluster's DNS (UDP and TCP port 53)";
+const DNS_RULE = "the cluster's DNS (UDP and TCP port 53, or 5353 on OpenShift)";
 const OTHER_EGRESS =
   "Other destinations that a starting pod may need, such as the API server or a mesh's control plane, were not checked.";
 const PROXY_REMEDY =
