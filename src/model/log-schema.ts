@@ -1,7 +1,8 @@
 import * as z from 'zod';
 import type { Immutable } from './vocabulary.ts';
 
-const text = z.string('must be a string').trim().min(1, 'must not be empty').max(2_000);
+const nonEmpty = z.string('must be a string').trim().min(1, 'must not be empty');
+const text = nonEmpty.max(2_000);
 const flag = z.boolean('must be true or false').optional();
 
 const pattern = z
@@ -23,10 +24,16 @@ const rebuildSchema = z
   .strictObject(
     {
       before: text.optional().describe('Sentences that say what to rule out first.'),
-      quorumCheck: text.describe('A clause that says how to see that there is a quorum.'),
-      steps: text.describe(
-        'How to repair one member while the others have a quorum. The text continues a sentence, so it starts in lowercase.',
-      ),
+      quorumCheck: text
+        .optional()
+        .describe(
+          'A clause that says how to see that there is a quorum. It is required with steps.',
+        ),
+      steps: text
+        .optional()
+        .describe(
+          'How to repair one member while the others have a quorum. The text continues a sentence, so it starts in lowercase. Without steps, `diagnose` advises a backup and prints recovery in every state.',
+        ),
       stepsWithoutQuorum: text
         .optional()
         .describe('The same for an ensemble without a quorum, if the steps differ.'),
@@ -35,6 +42,13 @@ const rebuildSchema = z
       ),
     },
     'must be a mapping with the keys quorumCheck, steps and recovery',
+  )
+  .refine(
+    ({ quorumCheck, steps, stepsWithoutQuorum }) =>
+      steps === undefined
+        ? quorumCheck === undefined && stepsWithoutQuorum === undefined
+        : quorumCheck !== undefined,
+    'must have both quorumCheck and steps, or only before and recovery',
   )
   .describe(
     "Set this if the repair discards a member's data. `diagnose` then builds the steps that are safe in the ensemble's present state from these parts, and only `explain` prints `remedy`.",
@@ -77,7 +91,8 @@ export const logSignatureSchema = z.strictObject(
       'A short clause that names the problem in the first line of the diagnosis, such as "the data volume is full".',
     ),
     cause: text.describe('Why the server logs this line.'),
-    remedy: text.describe('How to fix the problem.'),
+    // The remedy of a rebuild contains all of its parts.
+    remedy: nonEmpty.max(4_000).describe('How to fix the problem.'),
     rebuild: rebuildSchema.optional(),
     changesData: flag.describe(
       "Set this to true if the remedy writes, moves or deletes a member's data. `diagnose` then advises checking a recent change first, and withholds the remedy if the cause is not confirmed or if the members share a volume.",

@@ -183,13 +183,24 @@ const advice = z
       staleAddress: optional.describe(
         "A sentence that says how to make the server forget a peer's old address.",
       ),
+      staleAddressNeedsQuorum: z
+        .boolean('must be true or false')
+        .optional()
+        .describe(
+          'Set this to true if the advice in staleAddress works only with a quorum. `diagnose` then leaves it out while there is none.',
+        ),
+      recoveryGuide: sentence
+        .optional()
+        .describe(
+          "The URL of the system's own procedure for members that have lost their data or must give it up.",
+        ),
       givesUp: optional.describe(
         'A phrase that says when a server without a majority stops serving, such as "after its election timeout". It must start with "after" or "when".',
       ),
       discardData: sentence
         .optional()
         .describe(
-          "How to move a member's data aside so that it copies the data from the others, as a phrase that starts with a verb.",
+          "How to move a member's data aside so that it copies the data from the others, as a phrase that starts with a verb. Set this only if a member without data can also help to restore a lost quorum. Otherwise `diagnose` starts no such member while there is no quorum.",
         ),
       acceptWorkAgain: sentence
         .optional()

@@ -12,7 +12,7 @@ const ALLOW_ONE_EVICTION =
 
 export const CAUSE_REMEDIES = {
   'split-brain':
-    'Stop all clients and back up the data of both sides. Choose the side to keep, and check that it has a quorum. Then stop the members of the other side, move their data to a backup folder, and start them with the member list of the side that you keep. Writes that only the other side accepted must be restored from the backup.',
+    "Stop all clients and back up the data of both sides. Restart, reconnect or empty no member before that, because the side that joins the other loses its writes. Then choose the side to keep, and follow the system's own procedure for the members of the other side (GUIDE). Writes that only the other side accepted must be restored from the backup.",
   'voter-lists-differ':
     'Replace the outdated pods with `quorum-probe rollout`, which restarts the leader last. Without a quorum, restore the list with which the ensemble last worked instead.',
   'scaled-below-voters':
@@ -95,7 +95,7 @@ export const CAUSE_REMEDIES = {
   'slot-migration-open':
     "Let a running resharding finish. Otherwise close the slots with `--cluster fix` of the server's own CLI. Start no failover until then.",
   'claim-being-deleted':
-    'Take a backup, and set `persistentVolumeReclaimPolicy: Retain` on the volumes. Then, only while there is a quorum, replace one pod at a time, and let it copy the data before the next one stops.',
+    "Delete none of these pods, because each would return without its data. Take a backup, and set `persistentVolumeReclaimPolicy: Retain` on the volumes, so that they outlive their claims. Before you replace a pod, restore any lost quorum, and read the system's own procedure for a member without data (`quorum-probe explain systems`).",
   'policy-outdated':
     'If the change to the StatefulSet is intended, update the policy and restart the pods. OPTIONS are those of the installation. Otherwise undo that change.',
   'pod-not-ready': 'Correct the check that `kubectl describe pod POD` shows as failing.',

@@ -122,7 +122,7 @@ export const FINDING_REMEDIES = {
   'configured-voters-differ':
     "If the server's list is correct, update `--replicas`, `--members` or `--observers`. Otherwise, change the servers' member list by one voter at a time (deploy/OPERATIONS.md#resizing).",
   'stale-peer-address':
-    "Compare the addresses with the output of `kubectl get pod -o wide`. Restart this member's server if it keeps using an old address (NOTE), or correct `--members`. If this member is in the quorum, first check that the quorum can tolerate a failure.",
+    "Compare the addresses with the output of `kubectl get pod -o wide`. Restart this member's server if it keeps using an old address that is not stored on its volume (NOTE), or correct `--members`. If this member is in the quorum, first check that the quorum can tolerate a failure.",
   'certificate-expiring':
     'Renew the certificate now. With cert-manager, `kubectl describe certificate` shows why the renewal fails. Many servers load a certificate only at startup, so restart them one at a time afterwards. While there is a quorum, `quorum-probe rollout --restart` does that.',
   'stop-unsafe':

@@ -37,7 +37,7 @@ export const OUTAGE_REASON_DESCRIPTIONS: Readonly<Record<OutageReason, string>> 
 /** The remedies that hold for every system, for reports and the runbook. The profiles have those of single systems. */
 export const OUTAGE_REMEDIES = {
   'data-unavailable':
-    'Bring back the stopped members with their volumes. Do not delete a volume or force an empty copy, unless you accept the loss of that data.',
+    "Bring back the stopped members with their volumes. Do not delete a volume or force an empty copy, because that loses the data. If the volumes are gone, back up the others, and follow the system's own procedure (quorum-probe explain systems).",
   'no-primary':
-    "Read the voters' logs for the reason why the failover was aborted, and let a replica take over. Do that before the old primary returns, unless it has saved its data, because the replicas would copy its empty data set.",
+    "Read the voters' logs for the reason why the failover was aborted, and remove that obstacle, so that they promote a replica. Do that before the old primary returns, unless it has saved its data, because the replicas would copy its empty data set.",
 } satisfies Partial<Record<OutageReason, string>>;

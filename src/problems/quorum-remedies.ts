@@ -8,10 +8,17 @@ import { VOLUME_REPAIR_HINT } from './volume-repair.ts';
 /** The parts of a remedy that discards a member's data. `model/log-schema.ts` describes them. */
 export interface Rebuild {
   readonly before?: string | undefined;
-  readonly quorumCheck: string;
-  readonly steps: string;
+  readonly quorumCheck?: string | undefined;
+  readonly steps?: string | undefined;
   readonly stepsWithoutQuorum?: string | undefined;
   readonly recovery: string;
+}
+
+type RebuildWithSteps = Rebuild & { readonly quorumCheck: string; readonly steps: string };
+
+/** A rebuild without steps leaves the whole repair to the system's own procedure. */
+function hasSteps(rebuild: Rebuild): rebuild is RebuildWithSteps {
+  return rebuild.steps !== undefined && rebuild.quorumCheck !== undefined;
 }
 
 /** What the evidence shows about the copies of the data. */
@@ -29,6 +36,8 @@ export interface RepairState {
   readonly candidates: readonly string[];
   /** The number of voters that can overrule the others' data. Null if no vote decides which data wins. */
   readonly majority: number | null;
+  /** True if the profile says that a member without data copies it from the others, even without a quorum. */
+  readonly canStartEmpty: boolean;
 }
 
 const RESTORE_QUORUM_FIRST =
@@ -53,15 +62,11 @@ const REMEDIES_WITHOUT_QUORUM: ReadonlyMap<string, string> = new Map([
   ],
   [
     'stale-peer-address',
-    "Compare the addresses with the output of kubectl get pod -o wide, and correct --members if it is wrong. If this member's server keeps using an old address, restart only that server, with its volume.",
+    "Compare the addresses with the output of kubectl get pod -o wide, and correct --members if it is wrong. If this member's server keeps using an old address that is not stored on its volume, restart only that server, with its volume.",
   ],
   [
     'certificate-expiring',
     'Renew the certificate now. With cert-manager, kubectl describe certificate shows why the renewal fails. If the servers reject an expired certificate, restart them one at a time afterwards, with their volumes.',
-  ],
-  [
-    'claim-being-deleted',
-    'Delete none of these pods, because each would return without its data. Take a backup, and set persistentVolumeReclaimPolicy: Retain on the volumes. Replace the pods only after the quorum is back.',
   ],
   [
     'parallel-gated-set',
@@ -70,30 +75,56 @@ const REMEDIES_WITHOUT_QUORUM: ReadonlyMap<string, string> = new Map([
   ['pods-outdated', 'Replace no running member until the quorum is back.'],
 ]);
 
-export function findRemedyWithoutQuorum(code: string): string | undefined {
-  return REMEDIES_WITHOUT_QUORUM.get(code);
+/** The part of a profile's advice that belongs to a replaced remedy. */
+interface SystemAdvice {
+  readonly staleAddress?: string | null;
+  readonly staleAddressNeedsQuorum?: boolean | undefined;
+}
+
+/** The replacement keeps the system's own advice, unless that needs a quorum too. */
+export function findRemedyWithoutQuorum(
+  code: string,
+  { staleAddress, staleAddressNeedsQuorum }: SystemAdvice,
+): string | undefined {
+  const general = REMEDIES_WITHOUT_QUORUM.get(code);
+  return code === 'stale-peer-address' && !staleAddressNeedsQuorum
+    ? joinSentences(staleAddress ?? undefined, general)
+    : general;
 }
 
 /** Returns true if nothing can be done about the problem until another repair has restored the quorum. */
 export function needsQuorum(code: string): boolean {
-  return findRemedyWithoutQuorum(code) === RESTORE_QUORUM_FIRST;
+  return REMEDIES_WITHOUT_QUORUM.get(code) === RESTORE_QUORUM_FIRST;
 }
+
+const RETURN_STOPPED_MEMBERS =
+  'bring back every stopped member with its volume, because an undamaged copy need not have the newest writes.';
 
 /** Describes a rebuild in every state, as `explain` prints it. */
 export function describeRebuild(rebuild: Rebuild): string {
-  const { stepsWithoutQuorum, recovery } = rebuild;
+  const { before, stepsWithoutQuorum, recovery } = rebuild;
+  if (!hasSteps(rebuild))
+    return joinSentences(
+      before,
+      `Back up every volume, and ${RETURN_STOPPED_MEMBERS}`,
+      recovery,
+      VOLUME_REPAIR_HINT,
+    );
   return joinSentences(
     describeRebuildWithQuorum(rebuild),
-    'Without a quorum, first back up a member whose data is intact, and keep it running.',
+    `Without a quorum, first ${RETURN_STOPPED_MEMBERS}`,
+    'Only if that is impossible or not enough, back up a member whose data is intact, and keep it running.',
     `Then repair only one member${stepsWithoutQuorum === undefined ? ' in the same way.' : `: ${stepsWithoutQuorum}`}`,
     'Wait until it has rejoined before you repair the next one, because members without data must never form a majority.',
+    'A write that only the failed members had is lost.',
     `If no member has intact data, empty none of them. ${recovery}`,
     VOLUME_REPAIR_HINT,
   );
 }
 
-/** Describes a rebuild on one screen if the state is unknown, as it is for `diagnose --log`. */
+/** Describes a rebuild briefly if the state is unknown, as it is for `diagnose --log`. */
 export function summarizeRebuild(rebuild: Rebuild, code: string): string {
+  if (!hasSteps(rebuild)) return describeRebuild(rebuild);
   return joinSentences(
     describeRebuildWithQuorum(rebuild),
     `Without a quorum, follow quorum-probe explain ${code} instead.`,
@@ -101,7 +132,7 @@ export function summarizeRebuild(rebuild: Rebuild, code: string): string {
   );
 }
 
-function describeRebuildWithQuorum({ before, quorumCheck, steps }: Rebuild): string {
+function describeRebuildWithQuorum({ before, quorumCheck, steps }: RebuildWithSteps): string {
   return joinSentences(
     before,
     `${before === undefined ? 'First check' : 'Check'} that the other members have a quorum: ${quorumCheck}. If they do, repair this member: ${steps}`,
@@ -115,17 +146,39 @@ export function adviseRebuild(
   state: RepairState,
 ): string {
   const [first = 'this member', ...others] = damaged;
-  const { before, steps, stepsWithoutQuorum = steps, recovery } = rebuild;
+  const { before, recovery } = rebuild;
+  if (!hasSteps(rebuild))
+    return joinSentences(before, adviseBackup(state), recovery, VOLUME_REPAIR_HINT);
+  const { quorumCheck, steps, stepsWithoutQuorum = steps } = rebuild;
   const repair = state.quorum === 'present' ? steps : stepsWithoutQuorum;
   const advice =
     state.quorum === 'present' && state.intact.length > 0
       ? `The other members have a quorum, so repair ${first}: ${repair}${others.length === 0 ? '' : ' Wait until it has rejoined, and then run diagnose again.'}`
       : adviseEmptyMember(first, repair, recovery, state);
-  return joinSentences(before, advice, VOLUME_REPAIR_HINT);
+  // The steps for a lost quorum can fail beside a leader, so an unknown state gets both alternatives.
+  const alternatives =
+    state.quorum === 'unknown' && stepsWithoutQuorum !== steps
+      ? `Find out whether there is a quorum: ${quorumCheck}. If there is none, continue as follows. ${advice} If there is a quorum, do this for ${first} instead: ${steps}`
+      : advice;
+  return joinSentences(before, alternatives, VOLUME_REPAIR_HINT);
+}
+
+/** Says what the evidence shows about the copies, and what must precede the system's own procedure. */
+export function adviseBackup({ intact, stopped }: RepairState): string {
+  const names = formatNameList(intact);
+  return joinSentences(
+    intact.length === 0
+      ? 'No running member has intact data, so empty no member, and back up every volume.'
+      : `The data of ${names} shows no damage, but it need not have the newest writes. Back up every volume, and keep ${names} running.`,
+    stopped.length > 0
+      ? `Bring back ${formatNameList(stopped)} before any repair, because a stopped member may have newer writes.`
+      : undefined,
+  );
 }
 
 /** Describes a rebuild for an error that the healthy side of a conflict logs too. */
 export function adviseSuspectedRebuild(rebuild: Rebuild, { quorum }: RepairState): string {
+  if (!hasSteps(rebuild)) return describeRebuild(rebuild);
   const { before, steps, recovery } = rebuild;
   const advice =
     quorum === 'present'
@@ -172,7 +225,7 @@ export function adviseEmptyMember(
   return joinSentences(
     adviseProtectingData(state),
     stopped.length > 0
-      ? `Bring back ${formatNameList(stopped)} if you can, because a stopped member may have newer writes.`
+      ? `Bring back ${formatNameList(stopped)} first if you can, because a stopped member may have newer writes.`
       : undefined,
     `Then repair only ${member}: ${steps}`,
     `Run diagnose again before you repair another member, because members without data could outvote ${names}. A write that only the failed members had is lost.`,

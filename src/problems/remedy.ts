@@ -18,6 +18,11 @@ export function fillInRemedy(remedy: string, values: RemedyValues = {}): string 
   return replacePlaceholders(remedy.replaceAll('`', ''), values);
 }
 
+/** Returns the phrase that replaces a risky step which no test has run on the system's real server. */
+export function referToProcedure(guide: string | undefined): string {
+  return `follow the system's own procedure${guide === undefined ? '' : ` (${guide})`}`;
+}
+
 /** Follows a fix to the pod template, because the StatefulSet controller does not replace an unready pod. */
 export const REPLACE_POD_ADVICE =
   'After a change to the template, delete the failing pods one at a time, lowest ordinal first, and wait until each has rejoined.';

@@ -1,5 +1,6 @@
 import type { Profile } from '../model/profile.ts';
 import { CASSANDRA_LOG_RULES } from './logs/cassandra.ts';
+import { GUIDES } from './recovery-guides.ts';
 import {
   DEFAULT_TROUBLESHOOTING_HINTS,
   type DetectionRules,
@@ -34,6 +35,7 @@ export const cassandra: Profile = {
     memberList: 'the seeds in cassandra.yaml',
     ...DEFAULT_TROUBLESHOOTING_HINTS,
     givesUp: 'when its failure detector marks the others as down (phi_convict_threshold)',
+    recoveryGuide: GUIDES.cassandraReplaceNode,
     withoutQuorum:
       'The Cassandra nodes do not reach one another: queries that need more than one replica fail.',
     rolloutWithClientData:

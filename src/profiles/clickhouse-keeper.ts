@@ -1,5 +1,6 @@
 import type { Profile } from '../model/profile.ts';
 import { CLICKHOUSE_KEEPER_LOG_RULES } from './logs/clickhouse-keeper.ts';
+import { GUIDES } from './recovery-guides.ts';
 import {
   DEFAULT_TROUBLESHOOTING_HINTS,
   type DetectionRules,
@@ -34,6 +35,7 @@ export const clickhouseKeeper: Profile = {
     staleAddress:
       'Use pod names instead of IP addresses as the hostname in raft_configuration, because Keeper resolves a name for each connection.',
     givesUp: 'after an election timeout without a heartbeat (1 to 2 s)',
+    recoveryGuide: GUIDES.clickhouseKeeperRecovery,
     withoutQuorum:
       'Keeper has no leader: it serves no client, and replicated tables of ClickHouse turn read-only.',
   },

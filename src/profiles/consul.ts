@@ -1,4 +1,5 @@
 import type { Profile } from '../model/profile.ts';
+import { GUIDES } from './recovery-guides.ts';
 import {
   DEFAULT_TROUBLESHOOTING_HINTS,
   type DetectionRules,
@@ -32,6 +33,7 @@ export const consul: Profile = {
     staleAddress:
       'Run consul operator raft list-peers -stale to see the stored addresses. Consul updates an address when the server rejoins with the same node ID.',
     givesUp: 'after an election timeout without a heartbeat (1 to 2 s, times raft_multiplier)',
+    recoveryGuide: GUIDES.consulRecovery,
     withoutQuorum:
       'Consul has no leader: it refuses writes and consistent reads; stale reads and DNS keep working.',
     rolloutWithoutStatus:

@@ -1,6 +1,7 @@
 import type { HttpStatusQuery, Profile } from '../model/profile.ts';
-import { ELASTICSEARCH_LOG_RULES } from './logs/elasticsearch.ts';
+import { createSearchLogRules } from './logs/elasticsearch.ts';
 import { formatOutageRemedies } from './outage-remedies.ts';
+import { GUIDES } from './recovery-guides.ts';
 import {
   DEFAULT_TROUBLESHOOTING_HINTS,
   type DetectionRules,
@@ -112,6 +113,7 @@ export const elasticsearch: Profile = {
     staleAddress:
       "Wait until Java's cache of the old address has expired (es.networkaddress.cache.ttl, 60 s by default).",
     givesUp: 'after three failed checks of 10 s each (cluster.fault_detection)',
+    recoveryGuide: GUIDES.elasticsearchNodeTool,
     withoutQuorum: 'Elasticsearch has no elected master: it refuses writes and changes to indices.',
     acceptWorkAgain: formatOutageRemedies('disk-watermark', 'cluster-read-only'),
     rejectedLogin:
@@ -240,7 +242,7 @@ export const elasticsearch: Profile = {
       address: 'transport_address',
     },
   },
-  logs: ELASTICSEARCH_LOG_RULES,
+  logs: createSearchLogRules(GUIDES.elasticsearchNodeTool),
   ready:
     'the node is connected in both directions to a majority of the master-eligible nodes, and its HTTP port is open',
   rolloutCheckedAgainst: '9.5',

@@ -1,6 +1,7 @@
 import type { Profile } from '../model/profile.ts';
 import { ETCD_LOG_RULES } from './logs/etcd.ts';
 import { formatOutageRemedies } from './outage-remedies.ts';
+import { GUIDES } from './recovery-guides.ts';
 import {
   DEFAULT_TROUBLESHOOTING_HINTS,
   type DetectionRules,
@@ -36,8 +37,10 @@ export const etcd: Profile = {
     ...DEFAULT_TROUBLESHOOTING_HINTS,
     staleAddress:
       'If a peer URL contains an IP address, replace it with a DNS name while the cluster has a quorum: etcdctl member update ID --peer-urls=https://NAME:2380.',
+    staleAddressNeedsQuorum: true,
     givesUp: 'after its election timeout (--election-timeout, 1 s by default)',
     acceptWorkAgain: formatOutageRemedies('database-full'),
+    recoveryGuide: GUIDES.etcdRecovery,
     withoutQuorum: 'etcd refuses writes and linearizable reads.',
   },
   ownWord: null,

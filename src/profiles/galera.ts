@@ -1,4 +1,5 @@
 import type { Profile } from '../model/profile.ts';
+import { GUIDES } from './recovery-guides.ts';
 import {
   DEFAULT_TROUBLESHOOTING_HINTS,
   type DetectionRules,
@@ -34,6 +35,7 @@ export const galera: Profile = {
     memberList: 'wsrep_cluster_address',
     ...DEFAULT_TROUBLESHOOTING_HINTS,
     givesUp: 'after evs.suspect_timeout (5 s by default)',
+    recoveryGuide: GUIDES.galeraBootstrap,
     withoutQuorum:
       'Every Galera node becomes non-primary and refuses queries with "WSREP has not yet prepared node for application use".',
   },

@@ -1,5 +1,6 @@
 import type { Profile } from '../model/profile.ts';
 import { KAFKA_LOG_RULES } from './logs/kafka.ts';
+import { GUIDES } from './recovery-guides.ts';
 import {
   DEFAULT_TROUBLESHOOTING_HINTS,
   type DetectionRules,
@@ -34,6 +35,7 @@ export const kafkaKraft: Profile = {
     memberList: 'controller.quorum.voters or controller.quorum.bootstrap.servers',
     ...DEFAULT_TROUBLESHOOTING_HINTS,
     givesUp: 'after controller.quorum.fetch.timeout.ms (2 s by default)',
+    recoveryGuide: GUIDES.kafkaReplaceDisk,
     withoutQuorum:
       'Kafka elects no partition leaders and accepts no new topics or brokers; existing leaders keep serving.',
     rolloutWithClientData:

@@ -1,4 +1,5 @@
 import type { Profile } from '../model/profile.ts';
+import { GUIDES } from './recovery-guides.ts';
 import {
   DEFAULT_TROUBLESHOOTING_HINTS,
   type DetectionRules,
@@ -31,6 +32,7 @@ export const nats: Profile = {
     ...DEFAULT_TROUBLESHOOTING_HINTS,
     resolvesNames: 'NATS resolves names again for each attempt to connect a route',
     givesUp: 'after 4 to 9 s without a heartbeat of the meta leader',
+    recoveryGuide: GUIDES.natsRescue,
     withoutQuorum:
       'JetStream cannot create streams or store messages; core NATS keeps working between connected servers.',
     rolloutWithClientData:

@@ -1,5 +1,7 @@
 import type { Profile } from '../model/profile.ts';
 import { elasticsearch, elasticsearchDetectionRules } from './elasticsearch.ts';
+import { createSearchLogRules } from './logs/elasticsearch.ts';
+import { GUIDES } from './recovery-guides.ts';
 import type { DetectionRules } from './system.ts';
 
 /**
@@ -17,9 +19,11 @@ export const opensearch: Profile = {
     staleAddress: null,
     // OpenSearch has no file realm, and a node that has not joined answers with HTTP status 503.
     rejectedLogin: 'The user needs the permissions of the action group cluster_monitor.',
+    recoveryGuide: GUIDES.opensearchRestore,
     withoutQuorum:
       'OpenSearch has no elected cluster manager: it refuses writes and changes to indices.',
   },
+  logs: createSearchLogRules(GUIDES.opensearchRestore),
   ready:
     'the node is connected in both directions to a majority of the cluster-manager-eligible nodes, and its HTTP port is open',
   rolloutCheckedAgainst: null,

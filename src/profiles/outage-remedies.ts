@@ -1,15 +1,16 @@
 /** The remedies for the outage reasons that belong to one system, as reports print them and as the runbook shows them. */
+
 import type { OutageReason } from '../problems/outage-reasons.ts';
 import { fillInRemedy } from '../problems/remedy.ts';
+import { GUIDES } from './recovery-guides.ts';
 
 export const SYSTEM_OUTAGE_REMEDIES = {
   'memory-full':
-    "To get memory for new writes, delete keys, or raise `maxmemory` if the container's memory limit leaves room.",
+    "To get memory for new writes, raise `maxmemory` if the container's memory limit leaves room. Otherwise the application must reduce its data.",
   'save-failed':
     'To let the master save again, free space on the volume or correct its permissions.',
   'replicas-missing': 'To satisfy `min-replicas-to-write`, start or repair the replicas.',
-  'database-full':
-    'Save a snapshot, and run `etcdctl compact` with the current revision. Run `etcdctl defrag` on one member at a time, and then `etcdctl alarm disarm`. If the data still needs the space, raise `--quota-backend-bytes`.',
+  'database-full': `Save a snapshot, because freeing space discards the history of the keys. Then follow etcd's procedure for the space quota (${GUIDES.etcdSpaceQuota}). If the data still needs the space, raise \`--quota-backend-bytes\`.`,
   'disk-watermark':
     'Free disk space or enlarge the volumes (`GET /_cat/allocation`), and the indices become writable by themselves.',
   'cluster-read-only': 'Remove a `cluster.blocks` setting through `/_cluster/settings`.',

@@ -1,5 +1,6 @@
 import type { Profile } from '../model/profile.ts';
 import { RABBITMQ_LOG_RULES } from './logs/rabbitmq.ts';
+import { GUIDES } from './recovery-guides.ts';
 import {
   DEFAULT_TROUBLESHOOTING_HINTS,
   type DetectionRules,
@@ -35,6 +36,7 @@ export const rabbitmq: Profile = {
     memberList: 'cluster_formation in rabbitmq.conf, or rabbitmqctl join_cluster',
     ...DEFAULT_TROUBLESHOOTING_HINTS,
     givesUp: 'after net_ticktime (60 s by default)',
+    recoveryGuide: GUIDES.rabbitmqResetNode,
     withoutQuorum:
       'Quorum queues are unavailable, and clients cannot declare queues or exchanges. Before RabbitMQ 4.3, every node pauses if pause_minority is set.',
     rolloutWithClientData:

@@ -1,6 +1,7 @@
 import type { Profile } from '../model/profile.ts';
 import { REDIS_LOG_RULES } from './logs/redis.ts';
 import { formatOutageRemedies } from './outage-remedies.ts';
+import { GUIDES } from './recovery-guides.ts';
 import {
   type ContainerMatcher,
   DEFAULT_TROUBLESHOOTING_HINTS,
@@ -38,9 +39,9 @@ export const redisCluster: Profile = {
     ...DEFAULT_TROUBLESHOOTING_HINTS,
     staleAddress:
       'Run redis-cli CLUSTER MEET ADDRESS PORT on this server with the new address and the client port of each node that has moved. A restart does not help, because Redis keeps the old addresses in nodes.conf.',
-    joinCluster:
-      "If the other pods have a cluster, add this node with redis-cli --cluster add-node ADDRESS:PORT MEMBER:PORT, or with CLUSTER MEET. If it replaces a lost node, run CLUSTER REPLICATE on it with the ID of that shard's master, and CLUSTER FORGET with the lost ID on all nodes. If no pod has a cluster yet, run redis-cli --cluster create.",
+    joinCluster: `If the other pods have a cluster, add this node with redis-cli --cluster add-node ADDRESS:PORT MEMBER:PORT, or with CLUSTER MEET. If it has lost its volume, first try to restore that volume, and otherwise follow Redis' guide to adding a replica (${GUIDES.redisAddReplica}). If no pod has ever had a cluster, run redis-cli --cluster create.`,
     givesUp: 'after cluster-node-timeout (15 s by default)',
+    recoveryGuide: GUIDES.redisCluster,
     withoutQuorum: 'Redis Cluster answers CLUSTERDOWN to every query.',
     rejectedLogin: ACCEPT_NEW_PASSWORD,
     acceptWorkAgain: ACCEPT_WRITES_AGAIN,

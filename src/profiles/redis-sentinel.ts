@@ -1,5 +1,6 @@
 import type { Profile } from '../model/profile.ts';
 import { REDIS_LOG_RULES } from './logs/redis.ts';
+import { GUIDES } from './recovery-guides.ts';
 import {
   ACCEPT_NEW_PASSWORD,
   ACCEPT_WRITES_AGAIN,
@@ -33,6 +34,7 @@ export const redisSentinel: Profile = {
     ...DEFAULT_TROUBLESHOOTING_HINTS,
     staleAddress:
       "To remove a sentinel's old address, run SENTINEL RESET MASTER-NAME on one sentinel at a time, 30 s apart, and only while the sentinels can reach the master. If a Redis replica still dials its master's old address, check that the master has your data, because the replica will copy it. Then run REPLICAOF ADDRESS PORT on the replica with the master's new address and port. To use DNS names instead of addresses, set resolve-hostnames and announce-hostnames to yes.",
+    recoveryGuide: GUIDES.redisSentinel,
     withoutQuorum: 'No sentinel can start a failover; the Redis servers keep running.',
     rejectedLogin: `${ACCEPT_NEW_PASSWORD} Each sentinel also needs \`SENTINEL SET MASTER-NAME auth-pass NEW\` and, if the sentinels have that password too, \`SENTINEL CONFIG SET sentinel-pass NEW\`. If Sentinel and Redis have different passwords, create one ACL user on both, and use that login.`,
     rejoinPrimary:

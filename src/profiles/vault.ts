@@ -1,4 +1,5 @@
 import type { Profile } from '../model/profile.ts';
+import { GUIDES } from './recovery-guides.ts';
 import {
   DEFAULT_TROUBLESHOOTING_HINTS,
   type DetectionRules,
@@ -35,6 +36,7 @@ export const vault: Profile = {
       "Use the pod's DNS name in cluster_addr, so that the stored address survives the replacement of a pod. While Vault has an active node, vault operator raft list-peers shows the stored addresses.",
     givesUp:
       'after an election timeout without a heartbeat (a few seconds, multiplied by performance_multiplier)',
+    recoveryGuide: GUIDES.vaultRecovery,
     withoutQuorum: 'Vault has no active node: every request that needs storage fails.',
   },
   ownWord: null,

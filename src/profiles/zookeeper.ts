@@ -1,5 +1,6 @@
 import { OBSERVER_RELAY_PORT_ROLE, type Profile } from '../model/profile.ts';
 import { QUORUM_TLS_REMEDY, ZOOKEEPER_LOG_RULES } from './logs/zookeeper.ts';
+import { GUIDES } from './recovery-guides.ts';
 import { type DetectionRules, definePort, HOST_PATTERN } from './system.ts';
 
 /**
@@ -43,6 +44,7 @@ export const zookeeper: Profile = {
     readinessCheck:
       'If the check sends ruok, add ruok to 4lw.commands.whitelist, which allows only srvr by default.',
     ambientElections: QUORUM_TLS_REMEDY,
+    recoveryGuide: GUIDES.zookeeperRecovery,
     withoutQuorum: 'ZooKeeper serves no clients until a majority is back.',
   },
   ownWord: 'srvr',

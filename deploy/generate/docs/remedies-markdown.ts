@@ -21,7 +21,7 @@ const zookeeperAdvice = PROFILES.get('zookeeper')?.advice;
 /** The runbook's wording for the placeholders that a reader could not fill in. */
 const RUNBOOK_VALUES: RemedyValues = {
   CONNECTION_LIMIT: '`maxClientCnxns`',
-  DISCARD_DATA: `move the data aside (for ZooKeeper, ${zookeeperAdvice?.discardData})`,
+  DISCARD_DATA: `follow [the system's own procedure](#systems) or, for ZooKeeper, ${zookeeperAdvice?.discardData}`,
   ENABLE_KEEPALIVE: zookeeperAdvice?.keepalive ?? null,
   EVICTIONS: 'the number in the message',
   PEER_PORTS: 'peer ports',

@@ -1,13 +1,16 @@
 import type { LogRules } from '../../model/log-schema.ts';
+import { VOLUME_REPAIR_HINT } from '../../problems/volume-repair.ts';
+import { GUIDES } from '../recovery-guides.ts';
 import {
   createJvmOptionSignature,
   DATA_DIR_NOT_WRITABLE,
-  defineRebuild,
   JVM_RESOURCE_SIGNATURES,
 } from './common.ts';
 import { ZTUNNEL_SIGNATURES } from './ztunnel.ts';
 
 const STARTED = /Configuration location:/.source;
+
+const COMMIT_LOG_ERROR = /CommitLogRe(?:ad|play)Exception/.source;
 
 export const CASSANDRA_LOG_RULES: LogRules = {
   started: STARTED,
@@ -33,18 +36,24 @@ export const CASSANDRA_LOG_RULES: LogRules = {
       remedy:
         'Set cluster_name in cassandra.yaml back to the saved name, or mount the volume that belongs to this cluster.',
     },
+    // CommitLogReplayer logs this message before the exception if it continues the replay.
+    {
+      code: 'commit-log-error-ignored',
+      pattern: COMMIT_LOG_ERROR,
+      context: /Ignoring commit log replay error/.source,
+      title: 'the node has skipped an unreadable part of its commit log',
+      cause:
+        'A crash often leaves the end of a segment incomplete. The node continues its start, but it may lack some recent writes.',
+      remedy: 'Change no file. Run nodetool repair --full when all nodes are up.',
+      advisory: true,
+    },
     {
       code: 'corrupt-commit-log',
-      pattern: /CommitLogRe(?:ad|play)Exception/.source,
+      pattern: COMMIT_LOG_ERROR,
       title: 'a commit log segment is corrupt',
       cause: 'A commit log segment was damaged, for example by a crash or a full disk.',
-      ...defineRebuild({
-        quorumCheck: 'nodetool status must show them as UN',
-        steps:
-          'move only the segment that its log names to a backup folder, and restart the pod. Run nodetool repair when all nodes are up.',
-        recovery:
-          'Keep the SSTables, and move only the segment that the log names to a backup folder, on one node at a time. Run nodetool repair when all nodes are up. A write that was only in those segments is lost.',
-      }),
+      remedy: `Keep the segment in place, because its readable writes would be lost with it. Back up the commitlog directory. Then start only this node once with -Dcassandra.commitlog.ignorereplayerrors=true, which skips what it cannot read. Run nodetool repair --full when all nodes are up. ${VOLUME_REPAIR_HINT}`,
+      changesData: true,
     },
     // StorageService.checkForEndpointCollision throws this error.
     {
@@ -52,8 +61,7 @@ export const CASSANDRA_LOG_RULES: LogRules = {
       pattern: /already exists, cancelling join/.source,
       title: 'the ring already has a node with this address',
       cause: 'This node lost its data, or its pod received the IP address of another node.',
-      remedy:
-        'Find the faulty side first: look up the host ID of the address with nodetool status on a working node. If it belongs to another pod, recreate this pod to get a new address. Set cassandra.replace_address_first_boot only if that node is down and its volume is lost.',
+      remedy: `Find the faulty side first: look up the host ID of the address with nodetool status on a working node. If it belongs to another pod, recreate this pod to get a new address. If this node has lost its volume, try to restore that volume. Otherwise back up the other nodes, and follow Cassandra's procedure for a dead node (${GUIDES.cassandraReplaceNode}).`,
       suspected: true,
     },
     // GossipDigestSynVerbHandler logs this warning on the node that receives the gossip.

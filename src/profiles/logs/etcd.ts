@@ -1,5 +1,7 @@
 import type { LogRules } from '../../model/log-schema.ts';
 import { VOLUME_REPAIR_HINT } from '../../problems/volume-repair.ts';
+import { formatOutageRemedies } from '../outage-remedies.ts';
+import { GUIDES } from '../recovery-guides.ts';
 import {
   DATA_DIR_NOT_WRITABLE,
   DISK_FULL,
@@ -9,18 +11,19 @@ import {
 } from './common.ts';
 import { ZTUNNEL_SIGNATURES } from './ztunnel.ts';
 
+/** A rolling update would restart the member with the highest ordinal, which may have the only copy. */
+const START_ONE_POD =
+  "To do so, set the StatefulSet's updateStrategy to OnDelete before you add the flag to its template, and restart only this pod. Restore the strategy when all members are back.";
+
 /**
  * Without a quorum, the member list cannot change. An empty member with the state `existing` keeps its ID and
- * votes, but it starts no election before it has received the data.
+ * votes, but it starts no election before it has received the data. Beside a leader, that member would panic.
  */
 const REPLACE_MEMBER = {
   quorumCheck: 'etcdctl endpoint health must succeed on them',
-  steps:
-    'move its data directory to a backup folder, register it again with etcdctl member remove and member add, and start it with --initial-cluster-state=existing.',
-  stepsWithoutQuorum:
-    "move its data directory to a backup folder, and start it with --initial-cluster-state=existing and an unchanged member list. If it does not rejoin, follow etcd's disaster recovery with the backup.",
-  recovery:
-    "Follow etcd's disaster recovery, and restore every member from the same snapshot with etcdutl snapshot restore (etcdctl before 3.5).",
+  steps: `move its data directory to a backup folder, register it again with etcdctl member remove and member add, and start it with --initial-cluster-state=existing. ${START_ONE_POD}`,
+  stepsWithoutQuorum: `move its data directory to a backup folder, and start it with --initial-cluster-state=existing and an unchanged member list. ${START_ONE_POD} If it does not rejoin, follow etcd's disaster recovery (${GUIDES.etcdRecovery}).`,
+  recovery: `Follow etcd's disaster recovery (${GUIDES.etcdRecovery}).`,
 };
 
 /** etcd quotes the keys of slow and failed requests, and a key can contain any text. */
@@ -68,7 +71,7 @@ export const ETCD_LOG_RULES: LogRules = {
           .source,
       title: 'the member was removed from the cluster',
       cause: 'The data directory belongs to an etcd member ID that the cluster has removed.',
-      remedy: `This repair needs a quorum, so first bring back any other failed members with their volumes. Check that etcdctl member list on them lacks this member's ID. Only then move this member's data directory to a backup folder, register it with etcdctl member add, and start it with --initial-cluster-state=existing. ${VOLUME_REPAIR_HINT}`,
+      remedy: `This repair needs a quorum, so first bring back any other failed members with their volumes. Check that etcdctl member list on them lacks this member's ID. If the member should return, back up its volume, and follow etcd's procedure for a new member (${GUIDES.etcdAddMember}). ${VOLUME_REPAIR_HINT}`,
       changesData: true,
     },
     {
@@ -111,8 +114,7 @@ export const ETCD_LOG_RULES: LogRules = {
           .source,
       title: 'the database exceeds its quota',
       cause: 'etcd raised the NOSPACE alarm and rejects writes.',
-      remedy:
-        'This repair needs a quorum, so first bring back the failed members if etcdctl endpoint status shows no leader. Then save a snapshot, compact, defragment one member at a time, and run etcdctl alarm disarm.',
+      remedy: `This repair needs a quorum, so first bring back the failed members if etcdctl endpoint status shows no leader. ${formatOutageRemedies('database-full')}`,
       changesData: true,
       persistent: true,
     },

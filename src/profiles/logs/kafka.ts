@@ -1,4 +1,5 @@
 import type { LogRules } from '../../model/log-schema.ts';
+import { GUIDES } from '../recovery-guides.ts';
 import {
   createJvmOptionSignature,
   DATA_DIR_NOT_WRITABLE,
@@ -78,10 +79,7 @@ export const KAFKA_LOG_RULES: LogRules = {
         'The log directories have no meta.properties. The volume is new, or it is not mounted at log.dirs.',
       ...defineRebuild({
         before: 'Check first that the right volume is mounted at log.dirs and metadata.log.dir.',
-        quorumCheck: 'kafka-metadata-quorum.sh describe --status must show a leader',
-        steps: "run kafka-storage.sh format with the cluster's ID, and restart the pod.",
-        recovery:
-          "Only for a new cluster, run kafka-storage.sh format on every node. Otherwise restore the controllers' metadata log directories from a backup.",
+        recovery: `Do not format a controller until a majority of the controllers have all committed data, because topics can be lost. Follow Kafka's procedure for a lost disk (${GUIDES.kafkaReplaceDisk}). A new cluster, a broker and a dynamic quorum need the steps of the KRaft guide (${GUIDES.kafkaProvisioning}).`,
       }),
     },
     {

@@ -1,5 +1,6 @@
 import type { LogRules } from '../../model/log-schema.ts';
 import { VOLUME_REPAIR_HINT } from '../../problems/volume-repair.ts';
+import { GUIDES } from '../recovery-guides.ts';
 import { DISK_FULL, OUTAGE } from './common.ts';
 import { ZTUNNEL_SIGNATURES } from './ztunnel.ts';
 
@@ -65,8 +66,7 @@ export const RABBITMQ_LOG_RULES: LogRules = {
       pattern: /thinks it's clustered with node .{1,300} disagrees/.source,
       title: 'two nodes disagree about the membership',
       cause: 'One of the nodes was reset, was removed from the cluster, or lost its volume.',
-      remedy:
-        'Find the faulty side first: compare rabbitmqctl cluster_status and the queues on the running nodes. Back up both volumes before you reset a node, because the node that logs this error may have the only copy. Reset one node at a time, and let it rejoin before the next one.',
+      remedy: `Find the faulty side first: compare rabbitmqctl cluster_status and the queues on the running nodes. Back up both volumes, because either node may have the only copy. Then follow RabbitMQ's procedures for the faulty node (${GUIDES.rabbitmqResetNode}) and for the replicas of its quorum queues (${GUIDES.rabbitmqQueueMembers}).`,
       changesData: true,
       suspected: true,
     },
@@ -87,8 +87,7 @@ export const RABBITMQ_LOG_RULES: LogRules = {
       title: 'the cluster had a network partition',
       cause:
         'The nodes kept running on both sides of a partition, so their data may differ (split brain).',
-      remedy:
-        'Check rabbitmqctl cluster_status for partitions. Decide which side to keep before you restart the other side, because the restarted nodes lose their changes.',
+      remedy: `Check rabbitmqctl cluster_status for partitions. Restart no node before you have backed up both sides, because a restarted node loses its changes. Then follow RabbitMQ's procedure (${GUIDES.rabbitmqPartitions}).`,
       suspected: true,
     },
     // rabbit_khepri exits with this reason. Khepri is the default metadata store since 4.2.

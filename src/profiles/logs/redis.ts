@@ -1,17 +1,31 @@
 import type { LogRules } from '../../model/log-schema.ts';
 import { VOLUME_REPAIR_HINT } from '../../problems/volume-repair.ts';
+import { GUIDES } from '../recovery-guides.ts';
 import { DATA_DIR_NOT_WRITABLE, DISK_FULL, defineRebuild, OUTAGE } from './common.ts';
 import { ZTUNNEL_SIGNATURES } from './ztunnel.ts';
 
-/** A master that restarts without its data makes its replicas discard theirs, so a replica must take over first. */
-function defineResync(steps: string, fallback: string) {
-  const resync = `Continue only if CLUSTER NODES or SENTINEL MASTER shows another running master of its data, because an emptied master erases its replicas. Then ${steps}. If no other member has its data, ${fallback} instead.`;
+/** Redis ignores a restored dump.rdb if append-only files are enabled, and then starts without data. */
+const RESTORE_DATA = `Do not start a master without its data, and do not just copy a dump.rdb into its volume, because Redis ignores that file while appendonly is on. Follow Redis' guide to persistence (${GUIDES.redisPersistence}).`;
+
+const QUORUM_CHECK = 'CLUSTER INFO or SENTINEL CKQUORUM must say OK';
+
+/** A master that restarts without its data makes its replicas discard theirs, so another member must be the master. */
+function describeResync(files: string): string {
+  return `only if CLUSTER NODES or SENTINEL MASTER shows another running master of its data, because an emptied master erases its replicas. Then move ${files} to a backup folder and restart the pod.`;
+}
+
+/** Nothing can read a damaged RDB file, so nothing shows whether a replica is current enough to be promoted. */
+function defineResync(files: string) {
   return defineRebuild({
-    quorumCheck: 'CLUSTER INFO or SENTINEL CKQUORUM must say OK',
-    steps: `if it is still a master, promote its replica with CLUSTER FAILOVER FORCE or SENTINEL FAILOVER. ${resync}`,
-    stepsWithoutQuorum: `if it is still a master, promote its replica with CLUSTER FAILOVER TAKEOVER on that replica, or with SENTINEL FAILOVER. ${resync}`,
-    recovery: `On the last master of the data, ${fallback}, and start that member first.`,
+    quorumCheck: QUORUM_CHECK,
+    steps: `continue ${describeResync(files)} If it is still the master, back up its replicas, and promote none that may be behind. ${RESTORE_DATA}`,
+    recovery: RESTORE_DATA,
   });
+}
+
+/** Redis does not promote a replica that is too far behind, and a manual failover skips that check. */
+function describeFailover(mode: 'FORCE' | 'TAKEOVER'): string {
+  return `if it is still a master, promote its replica with CLUSTER FAILOVER ${mode} on that replica. With Sentinel, wait for its failover instead. Continue ${describeResync('the append-only files')}`;
 }
 
 const RDB_READ_ERROR =
@@ -106,7 +120,7 @@ export const REDIS_LOG_RULES: LogRules = {
       title: 'the server does not recognize the format of the data',
       cause:
         'Redis and Valkey 8 cannot read the RDB format of Valkey 9, although the data is intact. A file with a damaged header gives the same error.',
-      remedy: `Keep the files unchanged, and check the header of the RDB file with head -c 9. If it starts with VALKEY, or if the data comes from a Valkey 9 master, run Valkey 9 or later. Otherwise, back up the file and restore an intact copy. ${VOLUME_REPAIR_HINT}`,
+      remedy: `Keep the files unchanged, and check the header of the RDB file with head -c 9. If it starts with VALKEY, or if the data comes from a Valkey 9 master, run Valkey 9 or later. Otherwise the file is damaged, so back it up and follow quorum-probe explain corrupt-snapshot. ${VOLUME_REPAIR_HINT}`,
       changesData: true,
       suspected: true,
     },
@@ -131,37 +145,36 @@ export const REDIS_LOG_RULES: LogRules = {
       title: 'the base of the append-only file is corrupt',
       cause:
         'The RDB part of the append-only files is truncated or damaged. The server does not load dump.rdb.',
-      ...defineResync(
-        'move all append-only files (appendonlydir) to a backup folder and restart the pod',
-        'restore a backup',
-      ),
+      ...defineResync('all append-only files (appendonlydir)'),
     },
     {
       code: 'corrupt-append-only-file',
       pattern: /(?:Bad file format|Unexpected end of file) reading the append only file/.source,
       title: 'the append-only file is corrupt',
       cause: 'The append-only file was damaged, for example by a crash or a full disk.',
-      ...defineResync(
-        'move the append-only files to a backup folder and restart the pod',
-        'run redis-check-aof --fix on a copy',
-      ),
+      ...defineRebuild({
+        before: `If this member was a master, first run redis-check-aof --fix on a copy of its append-only files, load that copy into a separate server, and compare its keys with the replica's. If the copy has writes that the replica lacks, promote and empty no member, and follow only Redis' own procedure (${GUIDES.redisCorruptLog}).`,
+        quorumCheck: QUORUM_CHECK,
+        steps: describeFailover('FORCE'),
+        stepsWithoutQuorum: describeFailover('TAKEOVER'),
+        recovery: `On the last master of the data, follow Redis' own procedure (${GUIDES.redisCorruptLog}).`,
+      }),
     },
     {
       code: 'corrupt-snapshot',
       pattern: RDB_READ_ERROR,
       title: 'the RDB snapshot is corrupt',
       cause: 'The snapshot file is truncated or damaged.',
-      ...defineResync('move dump.rdb to a backup folder and restart the pod', 'restore a backup'),
+      ...defineResync('dump.rdb'),
     },
     {
       code: 'corrupt-cluster-config',
       pattern: /corrupted cluster config file/.source,
       title: 'nodes.conf is corrupt',
       cause: 'The file that stores the node ID and the cluster membership is damaged.',
-      ...defineResync(
-        'move nodes.conf and the data files to a backup folder, restart the pod, and add it with CLUSTER MEET and CLUSTER REPLICATE',
-        'keep the data files and restore nodes.conf',
-      ),
+      ...defineRebuild({
+        recovery: `Keep this member's data files, because they may be the only copy of its slots, and restore nodes.conf if you have a backup of it. Only if CLUSTER NODES shows another running master of those slots, follow Redis' guide to adding a replica (${GUIDES.redisAddReplica}).`,
+      }),
     },
     {
       code: 'replication-auth-failed',

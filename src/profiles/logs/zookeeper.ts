@@ -1,6 +1,7 @@
-import type { LogRules } from '../../model/log-schema.ts';
+import type { LogRules, LogSignature } from '../../model/log-schema.ts';
 import { MESH_HINT_BY_KIND, MESH_HINTS } from '../../problems/mesh-advice.ts';
 import { VOLUME_REPAIR_HINT } from '../../problems/volume-repair.ts';
+import { GUIDES } from '../recovery-guides.ts';
 import {
   createJvmOptionSignature,
   DATA_DIR_NOT_WRITABLE,
@@ -14,8 +15,7 @@ const RESYNC = {
   quorumCheck: 'srvr on one of them must show "Mode: leader"',
   steps:
     'move version-2 in its dataDir and dataLogDir to a backup folder, keep myid, and restart the pod. It copies the data from the leader.',
-  recovery:
-    'Restore version-2 from a backup, or repair a copy of the newest transaction log with zkTxnLogToolkit.sh. Start that member before the others.',
+  recovery: `ZooKeeper's guide describes its tool for a damaged transaction log (${GUIDES.zookeeperLogTool}). Use it only on a copy.`,
 };
 
 const CHECK_NAMES =
@@ -44,6 +44,31 @@ const JOINED =
  * Release 3.4 has no ContainerManager, but it logs each session that it grants.
  */
 const RUNNING = /Using checkIntervalMs=|Established session 0x/.source;
+
+/** FastLeaderElection doubles its timeout, and a normal election ends before it reaches a second. */
+const LONG_ELECTION = /Notification time out: \d{4}/.source;
+
+/** The releases with the fix for ZOOKEEPER-2164 write "(myId:1 --> sid:2)" instead. */
+const DROPPED_BY_OLD_RELEASE = /so dropping the connection: \(\d{1,19}, \d{1,19}\)/.source;
+
+/**
+ * Since 3.5, a member announces the address of its own server.N line, and a peer with a higher ID dials that
+ * address. The setting quorumListenOnAllIPs logs the bind as 0.0.0.0/0.0.0.0, and announces the real address.
+ */
+const WILDCARD_ADDRESS: Omit<LogSignature, 'pattern'> = {
+  code: 'wildcard-address-announced',
+  after: /My election bind port: \/(?:0\.0\.0\.0|\[?(?:0:){7}0\]?):\d/.source,
+  // Only release 3.4 names its thread in this way, and it announces no address.
+  unless: /QuorumPeer\[myid=\d{1,19}\]\//.source,
+  title: 'the member announces a wildcard address, so its peers cannot connect back',
+  cause:
+    'Its own server.N line has the address 0.0.0.0. In ZooKeeper 3.5.0 to 3.5.7 and 3.6.0, such a member cannot rejoin after a restart (ZOOKEEPER-2164).',
+  remedy:
+    "Put this pod's DNS name into its own server.N line, set quorumListenOnAllIPs=true, and restart only this pod. Or upgrade to 3.5.8, 3.6.1 or a later release.",
+  onlyWhileOut: true,
+  suspected: true,
+  symptom: true,
+};
 
 /**
  * The patterns that identify problems in a ZooKeeper log. Since 3.6, a member logs a line such as
@@ -104,7 +129,7 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       cause:
         'zoo.cfg or a file that it names is missing, is unreadable, or has an invalid setting.',
       remedy:
-        'Correct the setting if the exception names one. If it names a missing file, check the mount or the script that provides the file.',
+        'Correct the setting if the exception names one. If it names a missing file, check the mount or the script that provides the file. Then restart the pod.',
     },
     {
       code: 'standalone-mode',
@@ -113,7 +138,7 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       cause:
         'zoo.cfg lists fewer than two servers, so this server accepts writes without replicating them.',
       remedy:
-        'If you run one server on purpose, change nothing. Otherwise give every member the same server.N lines. Standalone servers hold different data, so back up each dataDir and decide which one to keep before you restart them.',
+        'If you run one server on purpose, change nothing. Otherwise give every member the same server.N lines. Standalone servers hold different data, so back up each dataDir first, and restart none before you have read quorum-probe explain split-brain.',
       notice: true,
     },
     // FileTxnSnapLog throws these errors only if dataDir and dataLogDir differ. A server that starts
@@ -209,7 +234,7 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       context: /Unexpected exception, exiting abnormally/.source,
       title: 'a transaction log is empty or truncated',
       cause: 'A full disk or a crash can leave a transaction log without a header.',
-      remedy: `Back up dataDir and dataLogDir, and look for a log.* file of zero bytes in version-2. Move only that empty file to a backup folder and restart the pod, one member at a time. If no file is empty, restore a backup. ${VOLUME_REPAIR_HINT}`,
+      remedy: `Back up dataDir and dataLogDir, and look for a log.* file of zero bytes in version-2. Move only that empty file to a backup folder and restart the pod, one member at a time. If no file is empty, follow quorum-probe explain corrupt-transaction-log. ${VOLUME_REPAIR_HINT}`,
       changesData: true,
       suspected: true,
     },
@@ -222,7 +247,7 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       title: "the member's own DNS name does not resolve",
       cause:
         'The server cannot listen for peers because DNS does not know the name in its server.N line.',
-      remedy: `Wait until the pod is a minute old, because DNS caches missing names. ${CHECK_NAMES}`,
+      remedy: `Wait until the pod is a minute old, because DNS caches missing names. ${CHECK_NAMES} If the server has logged "leaving the listener thread" and still runs, restart it once the name resolves.`,
     },
     {
       code: 'own-address-not-local',
@@ -251,6 +276,16 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       cause:
         "The server failed to open its quorum port, for example because the host name in its server.N line is not this pod's.",
       remedy: CHECK_NAMES,
+    },
+    // QuorumCnxManager gives up after three attempts. Release 3.4 then keeps running.
+    {
+      code: 'election-listener-closed',
+      pattern: /As I'm leaving the listener thread/.source,
+      title: 'the server has given up its election port',
+      cause:
+        'The server failed to listen on that port, usually because its own name did not resolve yet. It does not try again.',
+      remedy:
+        "Check that the name in this member's server.N line resolves to its pod, and that the port is free. Then restart the pod.",
     },
     {
       code: 'duplicate-myid',
@@ -416,6 +451,9 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       onlyWhileOut: true,
       symptom: true,
     },
+    // Different threads log the two lines, so either can come first.
+    { ...WILDCARD_ADDRESS, pattern: LONG_ELECTION, context: DROPPED_BY_OLD_RELEASE },
+    { ...WILDCARD_ADDRESS, pattern: DROPPED_BY_OLD_RELEASE, context: LONG_ELECTION },
     {
       code: 'reconfig-without-quorum',
       pattern: /NewConfigNoQuorum|must be a connected and synced quorum in new configuration/

@@ -1,5 +1,6 @@
 import type { TroubleshootingAdvice } from '../../model/profile.ts';
 import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
+import { referToProcedure } from '../../problems/remedy.ts';
 import { VOLUME_REPAIR_HINT } from '../../problems/volume-repair.ts';
 import { isOneShotScan } from '../../quorum/conditions.ts';
 import {
@@ -64,7 +65,7 @@ export function detectUncomparedData(evaluation: Evaluation): FindingWithoutSeve
 export function buildDivergenceFinding(
   { minority, compared }: Divergence,
   certainty: FindingWithoutSeverity['certainty'],
-  { discardData }: TroubleshootingAdvice,
+  { discardData, recoveryGuide }: TroubleshootingAdvice,
 ): FindingWithoutSeverity {
   const names = formatNameList(minority);
   const reference = compared.find(({ name }) => !minority.includes(name));
@@ -75,6 +76,10 @@ export function buildDivergenceFinding(
       const amount = difference === 0 ? 'the same' : `${difference > 0 ? '+' : ''}${difference}`;
       return `${name}: number of entries at the same transaction, compared with ${reference?.name}: ${amount}`;
     });
+  const repair =
+    discardData === undefined
+      ? `${referToProcedure(recoveryGuide)} for ${names}`
+      : `in ${names}, one member at a time, ${discardData}, and delete the pod`;
   const verb = certainty === 'confirmed' ? 'differs' : 'may differ';
   return {
     code: 'data-diverged',
@@ -88,7 +93,7 @@ export function buildDivergenceFinding(
       'A member that ran standalone, or that was restored from an old backup, can rejoin without a full copy of the data. The result of a read then depends on the member that answers it.',
     remedy:
       certainty === 'confirmed' && minority.length > 0
-        ? `Back up the data of all members, because each side can hold writes that the other lacks. If the majority has the data that you want to keep, then in ${names}, one member at a time, ${discardData ?? 'move its data to a backup folder'}, and delete the pod. Restart no other member before that. ${VOLUME_REPAIR_HINT}`
+        ? `Back up the data of all members, because each side can hold writes that the other lacks. If the majority has the data that you want to keep, then ${repair}. Restart no other member before that. ${VOLUME_REPAIR_HINT}`
         : `${formatFindingRemedy('data-diverged')} The runbook section data-diverged has the further steps.`,
   };
 }

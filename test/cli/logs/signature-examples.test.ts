@@ -33,9 +33,11 @@ function takeFirstScreen(output: string): string {
 }
 
 test('the log rules of every profile have examples', () => {
-  const covered = Object.keys(EXAMPLES).map(getRules);
+  const listPatterns = ({ signatures }: LogRules) =>
+    signatures.map(({ pattern }) => pattern).join();
+  const covered = Object.keys(EXAMPLES).map(getRules).map(listPatterns);
   for (const { name, logs } of PROFILES.values()) {
-    assert.ok(logs === undefined || covered.includes(logs), name);
+    assert.ok(logs === undefined || covered.includes(listPatterns(logs)), name);
   }
 });
 
@@ -55,8 +57,8 @@ for (const [profile, examples] of Object.entries(EXAMPLES)) {
       writeFileSync(path, positives[0] ?? '');
       const { out } = await runDiagnoseWith(['--log', path, '--profile', profile]);
       const { remedy } = explainLoggedError('', { signature, lines: [] }, true);
-      // A rebuild starts with a check that changes nothing, so its last references may follow the first screen.
-      const [steps = ''] = signature.rebuild ? remedy.split(' Without a quorum, ') : [remedy];
+      // A rebuild starts with a check that changes nothing, so its steps may follow the first screen.
+      const [steps = ''] = signature.rebuild ? remedy.split('. ') : [remedy];
       assert.ok(takeFirstScreen(out).replace(/\s+/g, ' ').includes(steps), out);
     });
   }
@@ -89,6 +91,23 @@ test('a conflict that both sides log is suspected, and the remedy first finds th
     assert.equal(certainty, 'suspected', code);
     assert.match(remedy.split(/\bmove\b/)[0] ?? '', /find the faulty side first/i, code);
   }
+});
+
+test('a wildcard address is suspected only with the bind and a long election of an affected release', () => {
+  const findCode = (bind: string, timeout: string, thread = '') =>
+    findMatch(
+      getRules('zookeeper'),
+      [
+        `My election bind port: ${bind}:3888`,
+        `${thread} Have smaller server identifier, so dropping the connection: (2, 1)`,
+        `${thread} Notification time out: ${timeout}`,
+      ].join('\n'),
+    )?.signature.code;
+  assert.equal(findCode('/0.0.0.0', '6400'), 'wildcard-address-announced');
+  assert.equal(findCode('/0.0.0.0', '400'), undefined);
+  assert.equal(findCode('0.0.0.0/0.0.0.0', '6400'), 'no-leader');
+  assert.equal(findCode('zk-0/10.0.0.1', '6400'), 'no-leader');
+  assert.equal(findCode('/0.0.0.0', '6400', '[QuorumPeer[myid=1]/0.0.0.0:2181]'), 'no-leader');
 });
 
 test('standalone mode is a confirmed critical fault only for a server that has peers', () => {

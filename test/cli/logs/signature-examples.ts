@@ -86,6 +86,11 @@ const FLOW_REFUSED = `ERROR [main] o.a.nifi.controller.StandardFlowService Faile
 const FLOW_REFUSED_BECAUSE = `${FLOW_REFUSED}\nCaused by: ${UNINHERITABLE}: `;
 const FLOW_NOT_REPLACED = `${FLOW_REFUSED_BECAUSE}Proposed flow is not inheritable by the flow controller and cannot completely replace the current flow due to: `;
 
+const WILDCARD_BIND = 'My election bind port: /0.0.0.0:3888';
+const DROPPED = 'Have smaller server identifier, so dropping the connection:';
+const COMMIT_LOG_EXCEPTION =
+  'org.apache.cassandra.db.commitlog.CommitLogReadHandler$CommitLogReadException: Mutation checksum failure at 1024 in CommitLog-7-1.log';
+
 export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   'clickhouse-keeper': [
     [
@@ -164,6 +169,17 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ['own-address-not-local', 'java.net.ConnectException: Cannot assign requested address'],
     ['port-in-use', 'binding to port 0.0.0.0/0.0.0.0:2181'],
     ['cannot-listen', 'My election bind port: /0.0.0.0:3888', "Couldn't bind to zk-0:2888"],
+    [
+      'election-listener-closed',
+      'Leaving listener',
+      "As I'm leaving the listener thread, I won't be able to participate in leader election any longer: zk-0:3888",
+    ],
+    [
+      'wildcard-address-announced',
+      `${WILDCARD_BIND}\n${DROPPED} (myId:1 --> sid:2)\nNotification time out: 6400`,
+      `${WILDCARD_BIND}\n${DROPPED} (2, 1)\nNotification time out: 6400`,
+      `${WILDCARD_BIND}\nNotification time out: 6400\n${DROPPED} (2, 1)`,
+    ],
     ['duplicate-myid', 'Have smaller server identifier, so dropping the connection'],
     [
       'tls-hostname-mismatch',
@@ -390,7 +406,12 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   cassandra: [
     ['data-dir-not-writable', 'permissions_validity=2s'],
     ['cluster-name-mismatch', 'ClusterName mismatch from /10.0.0.2:7000 a!=b'],
-    ['corrupt-commit-log', 'CommitLogReader.java:256 - Finished reading CommitLog-7-1.log'],
+    ['commit-log-error-ignored', `ERROR Failed commit log replay\n${COMMIT_LOG_EXCEPTION}`],
+    [
+      'corrupt-commit-log',
+      `ERROR Ignoring commit log replay error\n${COMMIT_LOG_EXCEPTION}`,
+      `ERROR Exiting due to error while processing commit log during initialization.\n${COMMIT_LOG_EXCEPTION}`,
+    ],
     [
       'address-already-in-ring',
       'Keyspace app already exists',

@@ -58,7 +58,10 @@ for (const { profile, name, log } of FIXTURES) {
 }
 
 /** The signatures that no real server could be made to log, each with the reason. */
-const UNPROVOKED_ZOOKEEPER_SIGNATURES: Readonly<Record<string, string>> = {};
+const UNPROVOKED_ZOOKEEPER_SIGNATURES: Readonly<Record<string, string>> = {
+  'election-listener-closed': 'a complete log also has the more specific error before this line',
+  'wildcard-address-announced': 'the lab has no release before 3.5.8 that announces its address',
+};
 
 test('each ZooKeeper signature matches a real log, or is listed as not provoked', async () => {
   const tunnelLogs = join(LOG_FIXTURES, '../ztunnel-logs');

@@ -128,7 +128,7 @@ const SERVER_SCREENS = {
   'etcd-over-quota': {
     cause: 'server-rejects-work',
     proof: /alarm NOSPACE/,
-    fix: /compact.*defrag.*alarm disarm/,
+    fix: /Save a snapshot.*maintenance\/#space-quota/,
   },
   'etcd-data-lost': {
     cause: 'member-data-lost',

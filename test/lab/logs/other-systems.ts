@@ -251,7 +251,7 @@ export const CASSANDRA_SCENARIOS: Readonly<Record<string, LogScenario>> = {
       "sed -i 's/^cluster_name: other/cluster_name: lab/' cassandra.yaml; for f in data/commitlog/*; do dd conv=notrunc bs=1 count=8 seek=4 if=/dev/urandom of=$f; done",
     );
     await a.start();
-    await a.save('corrupt-commit-log', /CommitLogRe\w+Exception/);
+    await a.save('commit-log-error-ignored', /CommitLogRe\w+Exception/);
   },
   async volume(a) {
     await a.shell('chmod 500 data');

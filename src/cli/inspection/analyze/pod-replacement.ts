@@ -58,9 +58,11 @@ function selectDeletable(
 ): readonly ComparedMember[] {
   const idle = pods.filter(({ mayVote, mayHoldOnlyCopy }) => !mayVote && !mayHoldOnlyCopy);
   if (!risksLastCopy(context)) return idle;
-  // Only one member without data may start at a time, and only beside one that has the data.
-  const { intact } = context.repair;
-  if (intact.length === 0) return idle.filter(({ hasStarted }) => !hasStarted).slice(0, 1);
+  // Only one member without data may start at a time. A pod that has run is emptied only beside one that has
+  // the data, and only if the system then copies that data.
+  const { intact, canStartEmpty } = context.repair;
+  if (intact.length === 0 || !canStartEmpty)
+    return idle.filter(({ hasStarted }) => !hasStarted).slice(0, 1);
   const empty = idle.filter(({ name }) => !intact.includes(name));
   return needsAnotherMember(
     context.repair,

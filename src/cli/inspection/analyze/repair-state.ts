@@ -4,6 +4,7 @@ import type { LogSignature } from '../../../model/log-schema.ts';
 import { needsMajority } from '../../../model/profile.ts';
 import { hasTrait } from '../../../problems/findings.ts';
 import {
+  adviseBackup,
   adviseEmptyMember,
   adviseProtectingData,
   adviseRebuild,
@@ -12,6 +13,7 @@ import {
   needsAnotherMember,
   type RepairState,
 } from '../../../problems/quorum-remedies.ts';
+import { referToProcedure } from '../../../problems/remedy.ts';
 import { getMajority } from '../../../quorum/ensemble/voter-list.ts';
 import { computeMajorityThreshold } from '../../../quorum/members/resolve-members.ts';
 import { joinWithAnd } from '../../../util/terminal.ts';
@@ -49,6 +51,7 @@ export function assessRepairState(context: AnalysisContext): RepairState {
     ),
     candidates: listNames(undamaged.filter((member) => !waitsForEarlierPod(member, context))),
     majority: isDataInVote ? computeMajority(context) : null,
+    canStartEmpty: profile.advice.discardData !== undefined,
   };
 }
 
@@ -119,13 +122,15 @@ export function fitRemedyToState(
 ): DiagnosedProblem {
   const affected = context.members.filter(({ name }) => cause.members.includes(name));
   const [signature] = affected.flatMap((member) => findLoggedSignature(member, cause.code) ?? []);
-  const replacement = state.quorum === 'lost' ? findRemedyWithoutQuorum(cause.code) : undefined;
+  const { advice } = context.profile;
+  const replacement =
+    state.quorum === 'lost' ? findRemedyWithoutQuorum(cause.code, advice) : undefined;
   if (replacement !== undefined) {
     // The commands belong to the usual remedy, which needs a quorum.
     const { commands: _, ...withoutCommands } = cause;
     return { ...withoutCommands, remedy: replacement };
   }
-  // The steps without a quorum are safe with one too, so they also apply if only the intact members are known.
+  // The intact members can be known although the quorum is not.
   const isStateKnown =
     state.quorum !== 'unknown' ||
     (!signature?.suspected && state.intact.length > 0 && needsAnotherMember(state, cause.members));
@@ -138,21 +143,30 @@ export function fitRemedyToState(
   if (state.quorum === 'present') return cause;
   const withoutVolume = affected.find(lacksVolume);
   if (withoutVolume !== undefined && hasTrait(cause.code, 'starts-new-pods'))
-    return { ...cause, remedy: adviseNewVolume(cause.remedy, withoutVolume.name, state) };
+    return {
+      ...cause,
+      remedy: adviseNewVolume(cause.remedy, withoutVolume.name, state, advice.recoveryGuide),
+    };
   return state.quorum === 'lost' && !context.hasPersistentVolumes && startsNewPods(cause, signature)
     ? { ...cause, remedy: `${describeEphemeralData(state, cause.members)} ${cause.remedy}` }
     : cause;
 }
 
 /** The usual remedy gives all waiting pods a volume at once, and each new volume is empty. */
-function adviseNewVolume(usual: string, member: string, state: RepairState): string {
+function adviseNewVolume(
+  usual: string,
+  member: string,
+  state: RepairState,
+  guide: string | undefined,
+): string {
   if (state.intact.length === 0) {
-    const stopped =
-      state.stopped.length === 0
-        ? 'restore the volumes from a backup'
-        : `bring back ${joinWithAnd(state.stopped)} or restore the volumes from a backup`;
-    return `${usual} No running member has data, so unless the ensemble is new, first ${stopped}. Members with new volumes would start an empty ensemble.`;
+    // A pod that waits for an earlier one cannot be brought back.
+    const stopped = state.stopped.filter((name) => state.candidates.includes(name));
+    const returned = stopped.length === 0 ? '' : `bring back ${joinWithAnd(stopped)}, and `;
+    return `${usual} If the ensemble has held data before, first ${returned}give each claim its original volume or a restored one, because members with new volumes would start an empty ensemble.`;
   }
+  if (!state.canStartEmpty)
+    return `${adviseBackup(state)} Give the claim of ${member} its original volume if that still exists. Give no member a new volume without a quorum, because an empty member may not replace a lost voter. If the volume is gone, ${referToProcedure(guide)}.`;
   const steps =
     "give its claim the pod's original volume if that still exists. Otherwise bind one new volume to that claim, or recreate the claim under the same name with a storage class that works. Do not yet repair a class, a provisioner or a quota that would give the other pods new volumes too.";
   return adviseEmptyMember(member, steps, '', state);

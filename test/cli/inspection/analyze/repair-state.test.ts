@@ -5,7 +5,10 @@ import {
   type AnalysisContext,
   createDiagnosedProblem,
 } from '../../../../src/cli/inspection/analyze/evaluate-member.ts';
-import { fitRemedyToState } from '../../../../src/cli/inspection/analyze/repair-state.ts';
+import {
+  assessRepairState,
+  fitRemedyToState,
+} from '../../../../src/cli/inspection/analyze/repair-state.ts';
 import type { CollectedPod } from '../../../../src/cli/inspection/collect/collection.ts';
 import { parseCollectedData } from '../../../../src/cli/inspection/decode.ts';
 import type { LogSignature } from '../../../../src/model/log-schema.ts';
@@ -41,12 +44,33 @@ const LOST: RepairState = {
   orphanedReplicas: [],
   candidates: ['zk-2'],
   majority: 2,
+  canStartEmpty: true,
 };
 
 const PRESUPPOSES_QUORUM =
   /(?:check|until|if) (?:that )?(?:the|they)\b[^.]* have a quorum(?! without it, or)|members have a quorum, so|can tolerate a failure|while there is a quorum,|quorum-probe rollout|member (?:remove|add)\b|alarm disarm|FAILOVER FORCE/i;
 const DISCARDS_DATA =
   /\bmove (?:version-2|its data|their data|dump\.rdb|nodes\.conf|(?:all|the) append-only|this member's data|only the segment)|\.sh format/;
+
+function createContext(
+  members: AnalysisContext['members'],
+  profile: AnalysisContext['profile'],
+  { quorum }: RepairState,
+  hasPersistentVolumes: boolean,
+): AnalysisContext {
+  return {
+    members,
+    profile,
+    hasQuorum: quorum === 'present',
+    isQuorumLost: quorum === 'lost',
+    hasPersistentVolumes,
+    isParallel: true,
+    voterList: null,
+    paths: [],
+    surroundings: [],
+    clientServices: [],
+  };
+}
 
 /** Returns what `diagnose` advises for each entry of the catalogue if zk-0 and zk-1 have that problem. */
 async function walkCatalogue(
@@ -58,18 +82,8 @@ async function walkCatalogue(
   return CATALOGUE.map((entry) => {
     const { code, remedy, signature } = entry;
     const log = signature ? ({ state: 'out', match: { signature, lines: [] } } as const) : null;
-    const context: AnalysisContext = {
-      members: members.map((member) => ({ ...member, log, report: null })),
-      profile: settings.profile,
-      hasQuorum: state.quorum === 'present',
-      isQuorumLost: state.quorum === 'lost',
-      hasPersistentVolumes,
-      isParallel: true,
-      voterList: null,
-      paths: [],
-      surroundings: [],
-      clientServices: [],
-    };
+    const logging = members.map((member) => ({ ...member, log, report: null }));
+    const context = createContext(logging, settings.profile, state, hasPersistentVolumes);
     const texts = { headline: '', summary: '', cause: '', remedy, evidence: [] };
     const cause = createDiagnosedProblem({ code, members: ['zk-0', 'zk-1'], ...texts });
     return { ...entry, remedy: fitRemedyToState(cause, context, state).remedy };
@@ -89,7 +103,7 @@ test('without a quorum, no remedy presupposes one, and data is discarded only af
     ['zookeeper-unreachable'],
   );
   const discarding = entries.filter(discardsData);
-  assert.ok(discarding.length > 15);
+  assert.ok(discarding.length > 10);
   for (const { code, remedy } of discarding) {
     assert.match(remedy, /data of zk-2 is intact, so back it up first.*repair only zk-0:/, code);
     assert.doesNotMatch(remedy, /zk-1/, code);
@@ -104,7 +118,7 @@ test('with a quorum, a rebuild names one member and asks for no step that only a
         CATALOGUE.some((one) => one.code === code && one.remedy === remedy),
         code,
       );
-    else {
+    else if (signature.rebuild.steps !== undefined) {
       assert.match(remedy, /have a quorum, so repair (?:zk-0|only the faulty member):/, code);
       assert.doesNotMatch(remedy, /TAKEOVER|without a quorum|zk-1/i, code);
     }
@@ -114,7 +128,7 @@ test('with a quorum, a rebuild names one member and asks for no step that only a
 test("without an intact member, a rebuild says so and names the system's own recovery", async (t) => {
   for (const { code, remedy, signature } of await walkCatalogue(t, { ...LOST, intact: [] })) {
     if (signature?.rebuild === undefined) continue;
-    assert.match(remedy, /so empty none of them/, code);
+    assert.match(remedy, /so empty no(?:ne of them| member)|Empty no node/, code);
     assert.ok(remedy.includes(signature.rebuild.recovery), code);
     assert.doesNotMatch(remedy, /repair only/, code);
   }
@@ -133,14 +147,85 @@ test('without volumes, a remedy protects the data, and keeps no member running t
   }
 });
 
-test('explain covers every state of a rebuild', () => {
+test('explain covers every state of a rebuild, and returns the stopped members first', () => {
   for (const { code, remedy, signature } of CATALOGUE) {
-    if (signature?.rebuild !== undefined)
+    if (signature?.rebuild === undefined) continue;
+    assert.match(remedy, /bring back every stopped member.*need not have the newest writes/, code);
+    if (signature.rebuild.steps !== undefined)
       assert.match(
         remedy,
-        /have a quorum.*Without a quorum.*only one member.*If no member has intact data/,
+        /have a quorum.*Without a quorum, first bring back.*only one member.*is lost.*If no member has intact data/,
         code,
       );
+  }
+});
+
+const QUORUM_STATES = ['present', 'lost', 'unknown'] as const;
+
+test("a rebuild without steps prints the backup and the system's procedure in every state", async (t) => {
+  for (const quorum of QUORUM_STATES) {
+    const entries = await walkCatalogue(t, { ...LOST, quorum });
+    const linked = entries.filter(
+      ({ signature }) => signature?.rebuild && !signature.rebuild.steps,
+    );
+    assert.ok(linked.length > 0);
+    for (const { code, remedy } of linked) {
+      assert.match(remedy, /Back up every volume.*https:/, code);
+      assert.doesNotMatch(remedy, /repair (?:only|this member|zk-)/, code);
+    }
+  }
+});
+
+test('if the quorum is unknown, a rebuild whose steps depend on it prints both alternatives', async (t) => {
+  const entries = await walkCatalogue(t, { ...LOST, quorum: 'unknown' });
+  const { remedy } = entries.find(({ code }) => code === 'corrupt-data') ?? assert.fail();
+  assert.match(
+    remedy,
+    /If there is none.*unchanged member list.*If there is a quorum.*member remove/,
+  );
+});
+
+test("every profile's advice on old addresses survives in every state in which it can work", async (t) => {
+  const { settings } = parseCollectedData(await loadSaved(t, INCIDENT), NO_OVERRIDES);
+  const custom = {
+    ...settings.profile,
+    name: 'custom',
+    advice: { ...settings.profile.advice, staleAddress: 'Run the tool that forgets a peer.' },
+  };
+  for (const profile of [...PROFILES.values(), custom]) {
+    const { staleAddress } = profile.advice;
+    if (!staleAddress) continue;
+    const remedy = `${staleAddress} ${FINDING_REMEDIES['stale-peer-address']}`;
+    const texts = { headline: '', summary: '', cause: '', remedy, evidence: [] };
+    const cause = createDiagnosedProblem({ code: 'stale-peer-address', members: [], ...texts });
+    for (const quorum of QUORUM_STATES) {
+      for (const hasVolumes of [true, false]) {
+        const state = { ...LOST, quorum };
+        const context = createContext([], profile, state, hasVolumes);
+        assert.equal(
+          fitRemedyToState(cause, context, state).remedy.startsWith(staleAddress),
+          profile.name !== 'etcd' || quorum !== 'lost',
+          `${profile.name}, quorum ${quorum}`,
+        );
+      }
+    }
+  }
+});
+
+test('without a quorum, only a system whose empty member can rejoin is told to bind a new volume', async (t) => {
+  const saved = await loadSaved(t, INCIDENT);
+  const pods = saved.pods.map((pod) => (pod.facts.name === 'zk-2' ? pod : UNBOUND(pod, [])));
+  const { members } = parseCollectedData({ ...saved, pods }, NO_OVERRIDES);
+  const texts = { headline: '', summary: '', cause: '', remedy: '', evidence: [] };
+  const cause = createDiagnosedProblem({ code: 'pod-unschedulable', members: ['zk-0'], ...texts });
+  const evaluated = members.map((member) => ({ ...member, report: null }));
+  for (const profile of PROFILES.values()) {
+    const context = createContext(evaluated, profile, LOST, true);
+    const { canStartEmpty } = assessRepairState(context);
+    const { remedy } = fitRemedyToState(cause, context, { ...LOST, canStartEmpty });
+    const isTested = profile.name === 'zookeeper';
+    assert.equal(remedy.includes('bind one new volume'), isTested, profile.name);
+    assert.ok(isTested || remedy.includes(profile.advice.recoveryGuide ?? 'own procedure'), remedy);
   }
 });
 
@@ -222,7 +307,7 @@ for (const [situation, edits, expected] of [
   [
     'all pods need new volumes',
     { 'zk-0': UNBOUND, 'zk-1': UNBOUND, 'zk-2': UNBOUND },
-    /unless the ensemble is new, first restore/,
+    /has held data before, first give each claim its original volume/,
   ],
 ] satisfies [string, Record<string, Edit>, RegExp][]) {
   test(`the advice protects the last copy if ${situation}`, async (t) => {
@@ -256,12 +341,11 @@ test('a remedy that needs a quorum loses its commands without one', () => {
     commands,
     ...texts,
   });
-  const listCommands = (quorum: RepairState['quorum']) =>
-    fitRemedyToState(
-      cause,
-      { members: [] } as unknown as AnalysisContext,
-      { quorum } as RepairState,
-    ).commands;
+  const profile = PROFILES.get('zookeeper') ?? assert.fail();
+  function listCommands(quorum: RepairState['quorum']) {
+    const state = { ...LOST, quorum };
+    return fitRemedyToState(cause, createContext([], profile, state, true), state).commands;
+  }
   assert.deepEqual(listCommands('present'), commands);
   assert.equal(listCommands('lost'), undefined);
 });

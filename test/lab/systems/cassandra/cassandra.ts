@@ -34,6 +34,7 @@ export const MODULES = [
 ];
 
 interface Cassandra extends System {
+  readonly startWith: (place: Place, jvmOptions: readonly string[]) => RunningProcess;
   /** Runs `nodetool` next to a node, and throws if it fails. */
   readonly runNodetool: (place: Place, command: string) => Promise<string>;
 }
@@ -49,7 +50,8 @@ export async function fetchCassandra(extraConfig: readonly string[] = []): Promi
       await writeConfig(place, 'lab', extraConfig);
       await writeFile(join(place.directory, 'logback.xml'), LOGGING);
     },
-    start: (place) => startCassandra(place, classPath),
+    start: (place) => startCassandra(place, classPath, []),
+    startWith: (place, jvmOptions) => startCassandra(place, classPath, jvmOptions),
     async runNodetool(place, command) {
       const tool = [
         '-Duser.home=/tmp',
@@ -59,7 +61,11 @@ export async function fetchCassandra(extraConfig: readonly string[] = []): Promi
         '-h',
         '127.0.0.1',
       ];
-      const output = await runInPod(place, ['java', '-Xmx64m', ...MODULES, ...tool, command], 90);
+      const output = await runInPod(
+        place,
+        ['java', '-Xmx64m', ...MODULES, ...tool, ...command.split(' ')],
+        90,
+      );
       return output ?? assert.fail(`nodetool ${command} failed`);
     },
     isServing: async (place) => (await isResponding(place)) && (await seesOthers(place)),
@@ -84,11 +90,16 @@ async function seesOthers({ directory }: Place): Promise<boolean> {
   return [...last.values()].includes('UP');
 }
 
-function startCassandra({ directory, pod }: Place, classPath: string): RunningProcess {
+function startCassandra(
+  { directory, pod }: Place,
+  classPath: string,
+  jvmOptions: readonly string[],
+): RunningProcess {
   return startInPod({ directory, pod }, 'cassandra.log', [
     'java',
     ...HEAP,
     ...MODULES,
+    ...jvmOptions,
     `-Dcassandra.config=file://${join(directory, 'cassandra.yaml')}`,
     `-Dcassandra.storagedir=${join(directory, 'data')}`,
     '-Dcassandra.jmx.local.port=7199',

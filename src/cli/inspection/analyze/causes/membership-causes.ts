@@ -1,6 +1,5 @@
 import { getQuorumPort } from '../../../../model/profile.ts';
 import { formatRemedy } from '../../../../problems/cause-remedies.ts';
-import { VOLUME_REPAIR_HINT } from '../../../../problems/volume-repair.ts';
 import {
   findSplitBrainRisk,
   type SplitBrainRisk,
@@ -36,14 +35,14 @@ export function findSplitBrain(context: AnalysisContext): DiagnosedProblem[] {
     createDiagnosedProblem({
       code: 'split-brain',
       members: sides.flatMap(({ members }) => members),
-      headline: `Split brain: ${sides.map(({ description }) => description).join(', while ')}; stop all clients, keep one side and rebuild the other`,
+      headline: `Split brain: ${sides.map(({ description }) => description).join(', while ')}; stop all clients, and back up both sides`,
       summary:
         'Each side of the split brain accepts writes independently, so their data is diverging.',
       cause:
         byLeader.length > 1
           ? 'The members have different voter lists, so each side of the split brain has a majority according to its own list.'
           : 'The groups of members were bootstrapped as separate clusters and have different cluster IDs.',
-      remedy: `${formatRemedy('split-brain')} ${VOLUME_REPAIR_HINT}`,
+      remedy: `${formatRemedy('split-brain', { GUIDE: context.profile.advice.recoveryGuide ?? null })} The runbook section QuorumTwoLeaders says more (quorum-probe explain QuorumTwoLeaders).`,
       evidence: describeVoterLists(listMembersWithOwnList(context)),
     }),
   ];

@@ -1,0 +1,297 @@
+// Runs the repairs that discard a Redis server's data or force a failover, as the remedies describe them.
+import assert from 'node:assert/strict';
+import { appendFile, readdir, readFile, rename, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { formatRemedy } from '../../../src/problems/cause-remedies.ts';
+import { PROFILES } from '../../../src/profiles/index.ts';
+import { run } from '../../support/programs.ts';
+import { createEnsemble, type Ensemble } from '../harness/ensemble.ts';
+import { getMember, type Member } from '../harness/members.ts';
+import { checkRequirements, NEEDS } from '../harness/requirements.ts';
+import { runInPod, type System, startInPod, waitUntil } from '../harness/system.ts';
+import { defineRedisCluster, redisSentinel } from '../systems/redis/redis.ts';
+import { waitForLoggedRemedy } from './shared/logged-remedy.ts';
+
+const skip = await checkRequirements(NEEDS.redis);
+
+/** The hash tag puts all keys into one slot of the first shard. */
+const KEYS = Array.from({ length: 100 }, (_, index) => `{b}${index}`);
+const APPEND_ONLY = ['appendonly yes', 'appendfsync always'];
+const LOG_FILE = 'appendonlydir/appendonly.aof.1.incr.aof';
+const SHARD_COUNT = 3;
+let ensembleCount = 0;
+
+/** Returns a function that sends commands to one port of a pod, and resolves to the lines of all replies. */
+function createCli(port: number) {
+  const script = `printf '%s\\n' "$@" | redis-cli -p ${port}`;
+  return async (member: Member, ...commands: readonly string[]): Promise<string> =>
+    (await runInPod(member, ['sh', '-c', script, 'sh', ...commands], 30))?.trim() ?? '';
+}
+
+const send = createCli(6379);
+const sendToCopy = createCli(6380);
+const sendToSentinel = createCli(26_379);
+
+/** Starts the servers without sidecars. Member 0 is the master of the keys. */
+async function startServers(
+  t: TestContext,
+  profile: 'redis-cluster' | 'redis-sentinel',
+  settings: readonly string[],
+): Promise<Ensemble> {
+  const isCluster = profile === 'redis-cluster';
+  const base = isCluster ? defineRedisCluster(1) : redisSentinel;
+  const lines = [...settings, 'repl-diskless-sync-delay 0', 'cluster-node-timeout 5000'];
+  const system: System = {
+    ...base,
+    label: `repair-${ensembleCount++}`,
+    async prepare(place) {
+      await base.prepare(place);
+      await appendFile(join(place.directory, 'redis.conf'), `${lines.join('\n')}\n`);
+    },
+  };
+  const ensemble = await createEnsemble(system);
+  const { members } = ensemble;
+  t.after(async () => {
+    await Promise.all(members.map(({ server }) => server.stop('SIGKILL')));
+    await ensemble.stop();
+  });
+  await Promise.all(members.map(({ server }) => server.start()));
+  await system.form?.(members);
+  for (const member of members) {
+    if (isCluster) await waitForSlots(member);
+    else await waitForDiscovery(member);
+  }
+  return ensemble;
+}
+
+async function waitForDiscovery(member: Member): Promise<void> {
+  await waitUntil('the sentinel knows the replicas and the other sentinels', async () =>
+    (await sendToSentinel(member, 'INFO sentinel')).includes('slaves=2,sentinels=3'),
+  );
+}
+
+/** redis-cli chooses the master of each replica. */
+async function findReplica({ members }: Ensemble): Promise<Member> {
+  for (const member of members) {
+    const info = await send(member, 'INFO replication');
+    if (info.includes(`master_host:${members[0]?.pod.address}\r`)) return member;
+  }
+  return assert.fail('member 0 has no replica');
+}
+
+async function monitor(member: Member, address: string): Promise<void> {
+  const commands = ['SENTINEL REMOVE lab', `SENTINEL MONITOR lab ${address} 6379 2`];
+  assert.equal(await sendToSentinel(member, ...commands), 'OK\nOK');
+}
+
+/** Waits until the node serves, and knows the replicas, so that it would vote for one. */
+function waitForSlots(member: Member): Promise<void> {
+  return waitUntil(
+    'the node knows all slots and replicas',
+    async () =>
+      (await send(member, 'CLUSTER INFO')).includes('cluster_state:ok') &&
+      (await send(member, 'CLUSTER NODES')).match(/slave /g)?.length === SHARD_COUNT,
+  );
+}
+
+async function writeKeys(master: Member, keys: readonly string[], replicas: number): Promise<void> {
+  const commands = keys.map((key) => `SET ${key} written`);
+  assert.match(await send(master, ...commands), /^(?:OK\n?)+$/);
+  await waitUntil('the replicas have the keys', async () => {
+    const replies = await send(master, ...commands.slice(-1), `WAIT ${replicas} 100`);
+    return Number(replies.split('\n')[1]) >= replicas;
+  });
+}
+
+/** Stops the server, overwrites the first byte of `record` in one of its files, and returns the remedy for its next start. */
+async function damage(
+  { system }: Ensemble,
+  member: Member,
+  { file, record, code }: Readonly<Record<'file' | 'record' | 'code', string>>,
+): Promise<string> {
+  await member.server.stop('SIGKILL');
+  const path = join(member.directory, file);
+  const content = await readFile(path);
+  const offset = content.indexOf(record);
+  assert.ok(offset >= 0, `${file} lacks the record`);
+  content.write('X', offset);
+  await writeFile(path, content);
+  await member.server.start();
+  return waitForLoggedRemedy(member, { profile: system.profile, logName: 'redis.conf.log', code });
+}
+
+function damageRecord(ensemble: Ensemble, key: string): Promise<string> {
+  return damage(ensemble, getMember(ensemble, 0), {
+    file: LOG_FILE,
+    record: `*3\r\n$3\r\nSET\r\n$${key.length}\r\n${key}\r\n`,
+    code: 'corrupt-append-only-file',
+  });
+}
+
+async function fixAppendOnlyFiles(directory: string): Promise<void> {
+  const manifest = join(directory, 'appendonlydir/appendonly.aof.manifest');
+  await run('sh', ['-c', 'echo y | redis-check-aof --fix "$0"', manifest]);
+}
+
+/** Returns the keys that a repaired copy of the damaged member's files has, and that the replica lacks. */
+async function compareCopy(remedy: string, damaged: Member, replica: Member): Promise<string[]> {
+  assert.match(remedy, /first run redis-check-aof --fix on a copy.*compare its keys/);
+  const directory = `${damaged.directory}-copy`;
+  await run('cp', ['-a', damaged.directory, directory]);
+  await fixAppendOnlyFiles(directory);
+  const options = ['--port', '6380', '--appendonly', 'yes', '--protected-mode', 'no'];
+  const copy = startInPod({ ...damaged, directory }, 'copy.log', ['redis-server', ...options]);
+  try {
+    await waitUntil(
+      'the copy is loaded',
+      async () => (await sendToCopy(damaged, 'PING')) === 'PONG',
+    );
+    const replicated = (await send(replica, 'KEYS *')).split('\n');
+    const repaired = (await sendToCopy(damaged, 'KEYS *')).split('\n');
+    return repaired.filter((key) => !replicated.includes(key));
+  } finally {
+    await copy.stop('SIGKILL');
+  }
+}
+
+/** Waits until CLUSTER NODES or SENTINEL MASTER shows that another member has replaced member 0. */
+function waitForNewMaster(ensemble: Ensemble): Promise<void> {
+  const old = getMember(ensemble, 0).pod.address;
+  const witness = getMember(ensemble, 2);
+  return waitUntil('another member is the master', async () => {
+    const named =
+      ensemble.system.profile === 'redis-cluster'
+        ? / (\S+):6379@.* 0-5460/.exec(await send(witness, 'CLUSTER NODES'))
+        : /^ip\n(.+)/m.exec(await sendToSentinel(witness, 'SENTINEL MASTER lab'));
+    return named !== null && named[1] !== old;
+  });
+}
+
+async function resync(ensemble: Ensemble, name: string): Promise<void> {
+  const member = getMember(ensemble, 0);
+  await waitForNewMaster(ensemble);
+  await rename(join(member.directory, name), join(member.directory, `${name}.backup`));
+  await member.server.stop('SIGKILL');
+  await member.server.start();
+  await waitForCopy(member, KEYS.length);
+}
+
+async function waitForCopy(replica: Member, keyCount: number): Promise<void> {
+  await waitUntil('the member has copied the data', async () =>
+    (await send(replica, 'INFO replication')).includes('master_link_status:up'),
+  );
+  assert.equal(Number(await send(replica, 'DBSIZE')), keyCount);
+}
+
+for (const mode of ['FORCE', 'TAKEOVER']) {
+  test(`CLUSTER FAILOVER ${mode} replaces a damaged master if its replica is current`, {
+    skip,
+  }, async (t) => {
+    const ensemble = await startServers(t, 'redis-cluster', [
+      ...APPEND_ONLY,
+      'cluster-replica-no-failover yes',
+    ]);
+    const [master, replica] = [getMember(ensemble, 0), await findReplica(ensemble)];
+    await writeKeys(master, KEYS, 1);
+    if (mode === 'TAKEOVER') await getMember(ensemble, 1).server.stop('SIGKILL');
+    const remedy = await damageRecord(ensemble, '{b}50');
+    assert.deepEqual(await compareCopy(remedy, master, replica), []);
+    assert.match(
+      remedy,
+      new RegExp(`FAILOVER ${mode} on that replica.*move the append-only files`),
+    );
+    assert.equal(await send(replica, `CLUSTER FAILOVER ${mode}`), 'OK');
+    await resync(ensemble, 'appendonlydir');
+  });
+}
+
+test('a replica that is behind is not promoted, and only the damaged write is lost', {
+  skip,
+}, async (t) => {
+  const ensemble = await startServers(t, 'redis-cluster', [
+    ...APPEND_ONLY,
+    'cluster-replica-no-failover yes',
+  ]);
+  const [master, replica] = [getMember(ensemble, 0), await findReplica(ensemble)];
+  await writeKeys(master, KEYS.slice(0, 10), 1);
+  await send(replica, 'CONFIG SET masteruser nobody masterauth wrong', 'CLIENT KILL TYPE master');
+  await writeKeys(master, KEYS.slice(10), 0);
+  const remedy = await damageRecord(ensemble, '{b}99');
+  assert.equal((await compareCopy(remedy, master, replica)).length, 89);
+  assert.match(remedy, /promote and empty no member, and follow only Redis' own procedure/);
+  await fixAppendOnlyFiles(master.directory);
+  await master.server.stop('SIGKILL');
+  await master.server.start();
+  await waitForSlots(master);
+  assert.match(await send(master, 'ROLE'), /^master/);
+  assert.equal(await send(master, 'DBSIZE'), '99');
+});
+
+test('a damaged append-only file is replaced after the failover of Sentinel', {
+  skip,
+}, async (t) => {
+  const ensemble = await startServers(t, 'redis-sentinel', APPEND_ONLY);
+  await writeKeys(getMember(ensemble, 0), KEYS, 2);
+  const remedy = await damageRecord(ensemble, '{b}50');
+  assert.deepEqual(await compareCopy(remedy, getMember(ensemble, 0), getMember(ensemble, 1)), []);
+  assert.match(remedy, /With Sentinel, wait for its failover.*move the append-only files/);
+  await resync(ensemble, 'appendonlydir');
+});
+
+for (const profile of ['redis-cluster', 'redis-sentinel'] as const) {
+  test(`${profile}: a damaged snapshot is replaced after the failover`, { skip }, async (t) => {
+    const ensemble = await startServers(t, profile, ['rdbcompression no']);
+    const master = getMember(ensemble, 0);
+    await writeKeys(master, KEYS, profile === 'redis-cluster' ? 1 : 2);
+    await waitUntil('the master has saved', async () => (await send(master, 'SAVE')) === 'OK');
+    const fault = { file: 'dump.rdb', record: 'written', code: 'corrupt-snapshot' };
+    assert.match(await damage(ensemble, master, fault), /another running master.*move dump\.rdb/);
+    await resync(ensemble, 'dump.rdb');
+  });
+
+  test(`${profile}: a damaged base file is replaced after the failover`, { skip }, async (t) => {
+    const ensemble = await startServers(t, profile, APPEND_ONLY);
+    const master = getMember(ensemble, 0);
+    await writeKeys(master, KEYS, profile === 'redis-cluster' ? 1 : 2);
+    const files = await readdir(join(master.directory, 'appendonlydir'));
+    const file = `appendonlydir/${files.find((name) => name.endsWith('.base.rdb'))}`;
+    const fault = { file, record: 'redis-bits', code: 'corrupt-append-only-base' };
+    assert.match(await damage(ensemble, master, fault), /move all append-only files/);
+    await resync(ensemble, 'appendonlydir');
+  });
+}
+
+test('--cluster fix closes an open slot and keeps its keys', { skip }, async (t) => {
+  const ensemble = await startServers(t, 'redis-cluster', []);
+  const [source, target] = [getMember(ensemble, 0), getMember(ensemble, 1)];
+  await writeKeys(source, KEYS, 1);
+  const slot = await send(source, 'CLUSTER KEYSLOT b');
+  await send(target, `CLUSTER SETSLOT ${slot} IMPORTING ${await send(source, 'CLUSTER MYID')}`);
+  await send(source, `CLUSTER SETSLOT ${slot} MIGRATING ${await send(target, 'CLUSTER MYID')}`);
+  assert.equal(await send(source, `MIGRATE ${target.pod.address} 6379 ${KEYS[0]} 0 5000`), 'OK');
+  assert.match(formatRemedy('slot-migration-open'), /--cluster fix/);
+  const fix = ['redis-cli', '--cluster', 'fix', `${source.pod.address}:6379`];
+  assert.notEqual(await runInPod(source, fix, 60), null);
+  assert.equal(await send(target, `EXISTS ${KEYS.join(' ')}`), String(KEYS.length));
+});
+
+test('REPLICAOF, SENTINEL REMOVE and SENTINEL MONITOR join separate masters', {
+  skip,
+}, async (t) => {
+  const ensemble = await startServers(t, 'redis-sentinel', []);
+  const [kept = assert.fail(), ...others] = ensemble.members;
+  for (const member of ensemble.members) await sendToSentinel(member, 'SENTINEL REMOVE lab');
+  for (const other of others) await send(other, 'REPLICAOF NO ONE');
+  for (const member of ensemble.members)
+    await sendToSentinel(member, `SENTINEL MONITOR lab ${member.pod.address} 6379 2`);
+  await writeKeys(kept, KEYS, 0);
+  assert.match(
+    PROFILES.get('redis-sentinel')?.advice.rejoinPrimary ?? '',
+    /SENTINEL REMOVE and then SENTINEL MONITOR/,
+  );
+  for (const other of others) await send(other, `REPLICAOF ${kept.pod.address} 6379`);
+  for (const other of others) await monitor(other, kept.pod.address);
+  for (const member of ensemble.members) await waitForDiscovery(member);
+  for (const other of others) await waitForCopy(other, KEYS.length);
+});
