@@ -1,7 +1,6 @@
 import { isLocalPodDnsName, type PodIdentity } from '../../model/names.ts';
 import { isPeerPort } from '../../model/profile.ts';
 import { getReadinessOverride, type Readiness } from '../../model/readiness.ts';
-import { isStoppedByLostShard } from '../../model/server-status.ts';
 import type { Ensemble } from '../../model/settings.ts';
 import { getConditionAge } from '../conditions.ts';
 import type { QuorumRuleInput } from '../connections/quorum-peers.ts';
@@ -21,6 +20,7 @@ import {
   type Member,
   resolveMembers,
 } from '../members/resolve-members.ts';
+import { doesLostShardNeedPod } from './lost-shard.ts';
 import {
   findMissingPodBlockedByReadiness,
   type MissingPodInput,
@@ -234,19 +234,8 @@ function toMissingPodInput(input: ReadinessInput, everInQuorum: boolean): Missin
     });
   const { podManagementPolicy } = settings;
   const { nowMs } = observation;
-  const lacksShardPod = isStoppedByMissingPod(input);
+  const lacksShardPod = doesLostShardNeedPod(input, members);
   return { podManagementPolicy, siblings, majority, lacksShardPod, everInQuorum, nowMs };
-}
-
-/**
- * Returns true if a missing pod may explain why the server reports an unavailable shard. The voters
- * are the shards' primaries. If DNS publishes a pod for each, a new pod would not end the outage.
- */
-function isStoppedByMissingPod({ observation, members }: ReadinessInput): boolean {
-  return (
-    isStoppedByLostShard(getFreshServerStatus(observation)?.status) &&
-    members.some(({ observer, answer }) => !observer && answer?.kind !== 'published')
-  );
 }
 
 /**

@@ -33,11 +33,8 @@ export interface MissingPodInput {
   readonly siblings: readonly SiblingPod[];
   /** The number of votes that a quorum needs, or `null` if it is unknown. */
   readonly majority: number | null;
-  /**
-   * True if the local server rejects requests because a shard is unavailable, and the sidecar cannot
-   * match every shard's primary to a pod in DNS.
-   */
-  readonly lacksShardPod?: boolean;
+  /** Whether the pod of a lost shard is missing. Undefined if no shard is known to be lost. */
+  readonly lacksShardPod?: boolean | undefined;
   readonly everInQuorum: boolean;
   readonly nowMs: number;
 }
@@ -117,13 +114,13 @@ export function findMissingPodBlockedByReadiness(
     const sinceMs = getMissingSinceMs(pod, nowMs);
     return sinceMs === null ? [] : [{ ...pod, sinceMs }];
   });
+  // The pod may be in `ignoredPods`, because the members stay ready until they detect the loss.
+  if (input.lacksShardPod !== undefined)
+    return input.lacksShardPod ? (missing[0]?.name ?? null) : null;
   const otherVoters = countVoters(siblings) - countVoters(missing);
   // No timeout applies if too few pods exist to form a quorum, because there is then no quorum that
   // a wrongly ready pod could endanger.
   if (majority !== null && otherVoters + 1 < majority) return missing[0]?.name ?? null;
-  // A lost shard makes all members unready, so the controller would never create that shard's pod.
-  // The pod may be in `ignoredPods`, because the members stay ready until they detect the loss.
-  if (input.lacksShardPod) return missing[0]?.name ?? null;
   const timeoutMs = chooseTimeoutMs(input, majority !== null && otherVoters < majority);
   const ignored = new Set(state.ignoredPods);
   const awaited = missing.find(
