@@ -9,7 +9,11 @@ import { collectOrReportGap } from '../inspection/collect/gaps.ts';
 import { fetchEnsembleKubernetesObjects } from '../inspection/collect/locate.ts';
 import { readPodEvents } from '../inspection/collect/pod-events.ts';
 import type { DataCollectionDependencies } from '../inspection/collect/read-pod.ts';
-import { type EnsembleInspectionResult, inspectEnsemble } from '../inspection/inspect.ts';
+import {
+  analyzeCollectedData,
+  type EnsembleInspectionResult,
+  inspectEnsemble,
+} from '../inspection/inspect.ts';
 import { FIELD_MANAGER_FLAG } from '../kubernetes/field-manager.ts';
 import {
   DEFAULT_KUBECTL_LIMITS,
@@ -20,6 +24,7 @@ import {
 import { parseDisruptionBudgets, parsePods } from '../kubernetes/objects.ts';
 import { listMembersWithoutPod } from '../kubernetes/stateful-set.ts';
 import { findRedundancyToRestore } from './data-plan.ts';
+import { listFailures } from './failures.ts';
 import type { HandoverObstacle, HandoverOutcome } from './handover/procedure.ts';
 import {
   checkHandovers,
@@ -49,6 +54,8 @@ import { isRepairing } from './revision-guard.ts';
 import { isPodSelected } from './selection.ts';
 import type { RolloutSettings } from './settings.ts';
 import { askSidecarAboutStop, type SidecarAnswer } from './sidecar-veto.ts';
+import { listSources } from './sources.ts';
+import { trackSidecarObjections, trackStandingObjections } from './standing-objections.ts';
 import {
   type BudgetSnapshot,
   buildRolloutState,
@@ -118,6 +125,8 @@ export function createRolloutClusterClient(
   const { kubectl, clock, wallClock } = dependencies;
   const target = { kind: 'statefulset', name } as const;
   const policyMemory = createPolicyCheckMemory();
+  const updateObjections = trackStandingObjections();
+  const addEarlierObjections = trackSidecarObjections();
   let memory = EMPTY_ROLLOUT_MEMORY;
   let budgets: Promise<BudgetSnapshot | null> | undefined;
   /** This rollout's latest record. It is kept here too, because the permission to patch is optional. */
@@ -275,9 +284,23 @@ export function createRolloutClusterClient(
         restartUids,
         creationErrors,
       };
-      const state = buildRolloutState(inspection, context);
-      const prefersOwn = own !== undefined && (!own.isSaved || state.record === null);
-      return prefersOwn ? { ...state, record: own?.record ?? null } : state;
+      const built = buildRolloutState(inspection, context);
+      const prefersOwn = own !== undefined && (!own.isSaved || built.record === null);
+      const state = prefersOwn ? { ...built, record: own?.record ?? null } : built;
+      const standingObjections = updateObjections({
+        collection: inspection.collection,
+        sources: listSources(inspection),
+        listFailures(collection) {
+          const analyzed = {
+            ...inspection,
+            collection,
+            ...analyzeCollectedData(collection, overrides),
+          };
+          const earlier = { ...buildRolloutState(analyzed, context), record: state.record };
+          return listFailures(earlier, { ...settings, restartUids: new Set(), isResuming: false });
+        },
+      });
+      return { ...state, standingObjections };
     },
 
     readPreflightFacts: (pod) => collectPreflightFacts(dependencies, ...getSetAndPods(), pod.name),
@@ -286,7 +309,8 @@ export function createRolloutClusterClient(
 
     async askSidecar({ name: podName, uid }) {
       const pod = { name: podName, hasReported: memory.reportingPods.has(uid) };
-      return await askSidecarAboutStop(kubectl, getInspection(), pod);
+      const answer = await askSidecarAboutStop(kubectl, getInspection(), pod);
+      return answer && addEarlierObjections(uid, answer);
     },
 
     checkHandovers: (handovers) => checkHandovers(handovers, getHandoverEnvironment()),

@@ -31,6 +31,8 @@ export interface RolloutMember extends StopMember {
   readonly accessProblem: AccessProblem | null;
   /** True if the server has not opened its status port, so no option or permission can provide a status. */
   readonly offersNoStatus: boolean;
+  /** True if the server's own status says that it does not serve, or its status requests time out. */
+  readonly hasBadStatus: boolean;
   /** True if the server has rejoined, and has yet to get its vote back. */
   readonly awaitsVote: boolean;
   /** Whether the server accepts writes on its own, although the StatefulSet has other members. */
@@ -66,7 +68,7 @@ export function describeRolloutMembers(
     const diagnosed = diagnosis.members.find((each) => each.name === name);
     if (member === undefined || diagnosed === undefined)
       throw new Error(`the inspection did not describe the member ${name}`);
-    const list = parsed.members.find((each) => each.name === name)?.list;
+    const { list, server } = parsed.members.find((each) => each.name === name) ?? {};
     const votesWithClosedPort =
       member.vote !== 'none' && diagnosed.report?.quorum.fault === 'port-closed';
     // The options have worked for such a server, so its failure may end by itself.
@@ -84,6 +86,7 @@ export function describeRolloutMembers(
           (member.status?.areVotesUnread ? UNREAD_VOTES : null),
         accessProblem: hasStoppedAnswering ? null : findAccessProblem(inspection, name),
         offersNoStatus: memory.answeringPods.size === 0 && isStatusPortClosed(inspection, name),
+        hasBadStatus: server?.state === 'not-serving' || server?.state === 'unresponsive',
         awaitsVote:
           facts.requirements.rejoinsWithoutVote && !member.isVoter && !nonVoters.includes(name),
         standalone: collection.pods.length > 1 ? detectStandalone(diagnosed, inspection) : null,

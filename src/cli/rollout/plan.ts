@@ -14,7 +14,7 @@ import {
   type Refusal,
 } from './refusals.ts';
 import { findCreationBlocker, findUnprovenReplacement } from './revision-guard.ts';
-import { isAccepted } from './risks.ts';
+import { isAccepted, offerRisks } from './risks.ts';
 import {
   isLeftOut,
   isPodSelected,
@@ -22,7 +22,7 @@ import {
   type RolloutPodSelection,
 } from './selection.ts';
 import type { RolloutPod, RolloutState } from './state.ts';
-import { type Eviction, type RolloutStep, refuse, wait } from './step.ts';
+import { actsOnPod, type Eviction, type RolloutStep, refuse, wait } from './step.ts';
 
 export function chooseNextStep(state: RolloutState, selection: RolloutPodSelection): RolloutStep {
   if (!state.isObserved)
@@ -32,7 +32,29 @@ export function chooseNextStep(state: RolloutState, selection: RolloutPodSelecti
   if (refusal !== null) return refuse(refusal);
   const step = chooseStepForPods(state, selection, pending);
   const hopeless = step.kind === 'wait' ? findAccessRefusal(state, selection, pending[0]) : null;
-  return hopeless === null ? step : refuse(hopeless);
+  return hopeless === null ? (waitForLostSource(state, selection, step) ?? step) : refuse(hopeless);
+}
+
+/** A member that is down has nothing to lose, so no earlier failure delays its replacement. */
+function waitForLostSource(
+  { standingObjections = [] }: RolloutState,
+  selection: RolloutPodSelection,
+  step: RolloutStep,
+): RolloutStep | null {
+  const pod = actsOnPod(step) ? step.pod : null;
+  if (pod === null ? step.kind !== 'done' : pod.isAbsenceConfirmed) return null;
+  const objection = standingObjections.find(
+    ({ pod: name, risk, sourceRisks }) =>
+      name === (pod?.name ?? null) &&
+      !isAccepted(selection, risk) &&
+      !sourceRisks.every((one) => isAccepted(selection, one)),
+  );
+  if (objection === undefined) return null;
+  const { sources, reason, risk, sourceRisks } = objection;
+  const lead = pod === null ? 'the rollout is not complete' : `${pod.name} cannot stop safely`;
+  return wait(
+    `${lead}: ${sources} cannot be read now, and the last reading showed that ${reason}; to continue anyway, ${offerRisks(...(risk === null ? sourceRisks : [risk]))}`,
+  );
 }
 
 function chooseStepForPods(

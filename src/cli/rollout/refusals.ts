@@ -42,11 +42,15 @@ const CHECKS: readonly RefusalCheck[] = [
   checkJoinEvidence,
 ];
 
-/** Returns the first refusal that the user has not overridden, or null if there is none. */
-export function findRefusal(...input: Parameters<RefusalCheck>): Refusal | null {
+/** Lists the refusals that the user has not overridden. */
+export function listRefusals(...input: Parameters<RefusalCheck>): Refusal[] {
   const [, selection] = input;
   const refusals = CHECKS.flatMap((check) => check(...input) ?? []);
-  return refusals.find(({ risk }) => !isAccepted(selection, risk)) ?? null;
+  return refusals.filter(({ risk }) => !isAccepted(selection, risk));
+}
+
+export function findRefusal(...input: Parameters<RefusalCheck>): Refusal | null {
+  return listRefusals(...input)[0] ?? null;
 }
 
 export function formatRefusal(

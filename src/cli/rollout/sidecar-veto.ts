@@ -18,6 +18,8 @@ import { summarizeContainer } from '../kubernetes/pods.ts';
 export interface SidecarAnswer {
   /** A later release may add checks, so their names are not limited. */
   readonly checks: readonly StopCheck<string>[];
+  /** False if the checks only say why the sidecar could not be asked. */
+  readonly hasAnswered: boolean;
   /**
    * False while a rollout adds, removes or secures the sidecars. A sidecar then misses the reports of
    * members that work.
@@ -64,10 +66,13 @@ export async function askSidecarAboutStop(
     ...(own.pod.status.initContainerStatuses ?? []),
   ].find(({ name }) => name === container.name);
   const isDown = status?.state?.waiting !== undefined || status?.state?.terminated !== undefined;
+  const answer = isDown
+    ? describeMissingAnswer('its container is not running', false)
+    : await requestAnswer(kubectl, own.pod, port, hasReported);
   return {
-    checks: isDown
-      ? [describeMissingAnswer('its container is not running', false)]
-      : await requestChecks(kubectl, own.pod, port, hasReported),
+    ...(typeof answer === 'string'
+      ? { checks: parseSidecarChecks(answer), hasAnswered: true }
+      : { checks: [answer], hasAnswered: false }),
     arePeersAlike: sidecars
       .filter(({ name }) => steadyMembers.includes(name))
       .every((other) => other.sidecar?.port === port && other.isReadable === own.isReadable),
@@ -75,28 +80,27 @@ export async function askSidecarAboutStop(
   };
 }
 
-async function requestChecks(
+/** Resolves to the body of the response, or to a check that says why there is none. */
+async function requestAnswer(
   kubectl: Kubectl,
   pod: PodObject,
   port: number,
   hasReported: boolean,
-): Promise<StopCheck<string>[]> {
+): Promise<string | StopCheck<string>> {
   const forwarded = await withPortForward({ kubectl, pod }, port, (localPort) =>
     sendWithTlsFallback((client) =>
       sendHttpGetWithLimits({ ...REQUEST, port: localPort, ...(client && { client }) }),
     ),
   );
   if ('error' in forwarded)
-    return [describeMissingAnswer(forwarded.error, !isForbiddenReason(forwarded.error))];
+    return describeMissingAnswer(forwarded.error, !isForbiddenReason(forwarded.error));
   const { response, usesTls } = forwarded.response;
-  if (response.kind === 'body') return parseSidecarChecks(response.text);
+  if (response.kind === 'body') return response.text;
   // A sidecar that rejects every request of this command wants a password or a certificate, or does
   // not listen on the address that a port-forward uses.
   const isLate = response.kind === 'timeout' || response.kind === 'not-asked';
   const wantsLogin = response.kind === 'http-error' && [401, 403].includes(response.status);
-  return [
-    describeMissingAnswer(response.reason, isLate || (hasReported && !wantsLogin && !usesTls)),
-  ];
+  return describeMissingAnswer(response.reason, isLate || (hasReported && !wantsLogin && !usesTls));
 }
 
 function describeMissingAnswer(reason: string, mayAnswerLater: boolean): StopCheck<string> {

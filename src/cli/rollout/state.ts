@@ -40,6 +40,7 @@ import {
   readRolloutRecord,
 } from './record.ts';
 import { listRejoinRisks, type RejoinRisk } from './rejoin-risks.ts';
+import type { StandingObjection } from './standing-objections.ts';
 
 interface PodStatus extends PodTraits {
   readonly uid: string;
@@ -112,6 +113,8 @@ export interface RolloutState {
   /** The problems that `diagnose` would print. They explain refusals and warnings. */
   readonly causes: readonly DiagnosedProblem[];
   readonly rejoinRisks: readonly RejoinRisk[];
+  /** The failures that earlier inspections have shown, and whose sources cannot be read now. */
+  readonly standingObjections?: readonly StandingObjection[];
   /** The kinds of objects that could not be checked for such risks. */
   readonly unreadKinds?: readonly string[] | undefined;
   /** How to move a member's data aside, as a phrase that starts with a verb. */

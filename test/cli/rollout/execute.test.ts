@@ -87,6 +87,7 @@ function createPod(fields: PodFields, ordinal: number): RolloutPod {
     confirmation: 'own',
     isAbsenceConfirmed: fields.vote === 'none',
     hasOtherPeerPorts: false,
+    hasBadStatus: false,
     ...fields,
   };
 }
@@ -763,7 +764,7 @@ function answerWith(
   changes: Partial<SidecarAnswer> = {},
 ) {
   const checks = Object.entries(outcomes).map(([name, outcome]) => ({ name, ...outcome }));
-  return { checks, arePeersAlike: true, hasCredentials: false, ...changes };
+  return { checks, hasAnswered: true, arePeersAlike: true, hasCredentials: false, ...changes };
 }
 
 const CONSENT = answerWith({ election: passCheck('') });

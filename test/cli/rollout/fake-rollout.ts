@@ -75,6 +75,8 @@ export interface RolloutScenario {
   readonly annotations?: Record<string, string | null>;
   /** Answers the dry run of a pod, which the command requests only if `setSpec` has a template. */
   readonly answerDryRun?: (request: DryRunRequest) => KubectlResult;
+  /** Returns true if RBAC forbids the command at this time. */
+  readonly isForbidden?: (command: readonly string[]) => boolean;
   /** The verb for which `kubectl auth can-i` answers no. */
   readonly deniedVerb?: string;
   /** Receives each line of the output, and the error message. */
@@ -213,6 +215,10 @@ export async function runRollout(
       Object.assign(annotations, metadata.annotations);
       return Promise.resolve({ kind: 'ok', out: Buffer.alloc(0) });
     }
+    if (scenario.isForbidden?.(command))
+      return Promise.resolve(
+        parseKubectlError('Error from server (Forbidden): forbidden', 1, Buffer.alloc(0)),
+      );
     if (command[0] === 'auth' && command[2] === scenario.deniedVerb)
       return Promise.resolve(parseKubectlError('', 1, Buffer.from('no\n')));
     if (scenario.answerDryRun && command.includes('--dry-run=server')) {

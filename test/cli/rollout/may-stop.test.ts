@@ -83,6 +83,7 @@ test("no member may stop against its sidecar's objection", async () => {
   const settings = await readRolloutArguments(['sts/zookeeper', '--may-stop=zookeeper-1']);
   const answer = {
     checks: parseSidecarChecks('held: a port is blocked'),
+    hasAnswered: true,
     arePeersAlike: true,
     hasCredentials: false,
   };

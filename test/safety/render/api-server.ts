@@ -220,6 +220,6 @@ function succeed(stdout: string): KubectlOutput {
   return { stdout, stderr: null };
 }
 
-function fail(reason: string, message: string): KubectlOutput {
+export function fail(reason: string, message: string): KubectlOutput {
   return { stdout: '', stderr: `Error from server (${reason}): ${message}\n` };
 }
