@@ -565,6 +565,7 @@ export const GENERAL_OPTIONS: OptionGroups = {
 const COMMON_OPTIONS: readonly Option[] = [
   INPUT_SOURCE_OPTIONS.input,
   ENSEMBLE_OPTIONS.profile,
+  ENSEMBLE_OPTIONS.ensembleSize,
   ENSEMBLE_OPTIONS.replicas,
   ENSEMBLE_OPTIONS.members,
   POD_OPTIONS.ports,

@@ -1,6 +1,7 @@
 import { constants, fstatSync, openSync } from 'node:fs';
 import { type Logger, pino, stdTimeFunctions } from 'pino';
 import sonic from 'sonic-boom';
+import type { Agent } from '../../agent/loop.ts';
 import { ABSENT_FINDING_CODE, type HealthTransitionHistory } from '../../agent/transitions.ts';
 import type { ServeCommandSettings } from '../../config/settings.ts';
 import type { Finding, Report } from '../../model/report.ts';
@@ -10,6 +11,7 @@ import {
   type Transition,
 } from '../../model/transition.ts';
 import { groupFindingsByCause, SYMPTOMS_HEADING } from '../../problems/finding-groups.ts';
+import { UNKNOWN_SIZE_REASON } from '../../quorum/local/in-quorum.ts';
 import { escapeControlCharacters } from '../../util/terminal.ts';
 
 export type Log = Logger;
@@ -200,6 +202,33 @@ export function logStateTransitions(
     const text = describeTransition(transition);
     if (isWorse(transition, severity)) log.warn(fields, text);
     else log.info(fields, text);
+  });
+}
+
+/** A server's status can state the size, so the sidecar gives its first requests this much time. */
+const UNKNOWN_SIZE_DELAY_MS = 5_000;
+
+/**
+ * Logs one warning if the member stays unready only because the ensemble's size is unknown. The sidecar
+ * starts in the same state, so no change of state would report it.
+ */
+export function warnIfSizeIsUnknown(
+  agent: Pick<Agent, 'report' | 'onReport'>,
+  log: Pick<Log, 'warn'>,
+  schedule: (work: () => void, afterMs: number) => void,
+): void {
+  const needsSize = ({ ready, checks }: Report): boolean =>
+    !ready && checks.some(({ reason }) => reason.includes(UNKNOWN_SIZE_REASON));
+  let isPendingOrLogged = false;
+  agent.onReport((report) => {
+    if (isPendingOrLogged || !needsSize(report)) return;
+    isPendingOrLogged = true;
+    schedule(() => {
+      const latest = agent.report();
+      isPendingOrLogged = needsSize(latest);
+      if (isPendingOrLogged)
+        log.warn({ role: latest.role }, `not ready, because ${UNKNOWN_SIZE_REASON}`);
+    }, UNKNOWN_SIZE_DELAY_MS);
   });
 }
 

@@ -8,7 +8,7 @@ import { createCollectors } from './collectors.ts';
 import { createSidecarContext } from './context.ts';
 import { serveHttp } from './http-service.ts';
 import type { HttpListeners } from './listeners.ts';
-import { createLog, logStateTransitions, type SidecarLogger } from './log.ts';
+import { createLog, logStateTransitions, type SidecarLogger, warnIfSizeIsUnknown } from './log.ts';
 import { awaitMembersFile, loadMembersFile } from './members-file.ts';
 import { createScanLoop, openSockets } from './scan-loop.ts';
 import { createStopCoordination } from './stop-coordination.ts';
@@ -82,9 +82,9 @@ async function start(
     describeMissingMembersFile,
   });
   const history = trackHealthTransitions(agent, clock);
-  logStateTransitions(history, agent.report, log, (work, afterMs) =>
-    setTimeout(work, afterMs).unref(),
-  );
+  const schedule = (work: () => void, afterMs: number) => setTimeout(work, afterMs).unref();
+  logStateTransitions(history, agent.report, log, schedule);
+  warnIfSizeIsUnknown(agent, log, schedule);
   const stops = createStopCoordination(context, { agent, podContext, getListeners });
 
   // Serve /metrics, /readyz and the other routes of http/app.ts from the latest report.

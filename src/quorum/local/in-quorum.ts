@@ -9,11 +9,13 @@ import { includesAllConnectionsOnPort, includesAllListenersOnPort } from '../../
 import type { QuorumEvaluationInput } from '../input.ts';
 import { listRequiredPorts } from '../members/resolve-members.ts';
 
+export const UNKNOWN_SIZE_REASON = 'the ensemble size is unknown: set --members or --ensemble-size';
+
 /** The reasons why quorum membership can be unknown, with the message for each. */
 const UNKNOWN_REASONS = {
   owner:
     'the listening sockets and the connections with other members belong to different users: set --server-uid to the uid of the server',
-  'ensemble-size': 'the ensemble size is unknown: set --members or --ensemble-size',
+  'ensemble-size': UNKNOWN_SIZE_REASON,
   'not-listed': 'the ss or netstat output omits sockets that this check needs',
   'shared-host':
     'this host connects to its own peer ports, so several members may run on it, and the socket table does not show which connection belongs to which member: give each server its own network namespace',

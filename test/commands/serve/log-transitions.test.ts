@@ -1,9 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { logStateTransitions } from '../../../src/commands/serve/log.ts';
+import { logStateTransitions, warnIfSizeIsUnknown } from '../../../src/commands/serve/log.ts';
+import type { Report } from '../../../src/model/report.ts';
 import type { Transition } from '../../../src/model/transition.ts';
 import { createFakeClock } from '../../agent/fakes.ts';
 import { createLookingReport } from '../../http/sample-report.ts';
+import { createSizedEnsemble, scanOnce } from '../../quorum/scans.ts';
+import { LEADER, LEARNER, LOOKING } from '../../quorum/zookeeper-rows.ts';
 
 /** Captures the log lines for transitions that the test emits. */
 function captureLog() {
@@ -98,4 +101,44 @@ test('the message for a new follower explains the role name in its fields', () =
   const { lines, changes } = captureLog();
   changes('role', 'unknown', 'learner');
   assert.match(lines.join(), /unknown to follower .*learner/);
+});
+
+/** Publishes one report every three seconds, and returns the warnings. */
+function listSizeWarnings(reports: readonly Report[]): string[] {
+  const lines: string[] = [];
+  const timers = new Map<number, () => void>();
+  let index = 0;
+  let notify: (report: Report, previous: Report) => void = () => {};
+  warnIfSizeIsUnknown(
+    {
+      report: () => reports[index] ?? assert.fail(),
+      onReport(listener) {
+        notify = listener;
+        return () => {};
+      },
+    },
+    { warn: (_: unknown, text?: string) => void lines.push(text ?? '') },
+    (work, afterMs) => timers.set(index + Math.ceil(afterMs / 3_000), work),
+  );
+  for (const [at, report] of reports.entries()) {
+    index = at;
+    notify(report, report);
+    timers.get(index)?.();
+  }
+  return lines;
+}
+
+test('a leader that is unready only because the size is unknown logs one warning', () => {
+  const [leader, follower, looking] = [LEADER, LEARNER, LOOKING].map((rows) =>
+    scanOnce(rows, { ensemble: { kind: 'unset' } }),
+  );
+  assert.ok(leader && follower && looking);
+  const sized = scanOnce(LEADER, { ensemble: createSizedEnsemble(3) });
+  const term = Array(5).fill(leader);
+  const lines = listSizeWarnings([...term, follower, ...term]);
+  assert.equal(lines.length, 1);
+  assert.match(lines[0] ?? '', /--ensemble-size/);
+  assert.deepEqual(listSizeWarnings([leader, sized, sized, sized]), []);
+  assert.deepEqual(listSizeWarnings(Array(5).fill(follower)), []);
+  assert.deepEqual(listSizeWarnings(Array(5).fill(looking)), []);
 });
