@@ -1,6 +1,7 @@
 import { NO_QUERY_RESULTS, type QueryableMember } from '../model/evidence.ts';
 import { findLeaderMembers } from '../quorum/members/leader-members.ts';
 import {
+  listNamedPeers,
   listObserverNames,
   type Member,
   resolveMembers,
@@ -49,4 +50,8 @@ export function listOtherMembers(podName: string, context: MemberContext): Query
   return listMembers(podName, { ...context, asked })
     .filter(({ self }) => !self)
     .map(({ name, addresses, observer }) => ({ name, addresses, voter: !observer }));
+}
+
+export function listPeerHostNames(podName: string, context: MemberContext): string[] {
+  return listNamedPeers(listMembers(podName, context)).map(({ name }) => name);
 }

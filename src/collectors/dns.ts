@@ -35,7 +35,9 @@ export type DnsPoller = ReturnType<typeof createDnsPoller>;
 
 export function createDnsPoller({ lookup, isPodMissing, clock, onFailure }: DnsPollerDependencies) {
   const received = new Map<string, DnsAnswer>();
-  const pending = new Set<string>();
+  const pending = new Map<string, Promise<boolean>>();
+  /** When DNS last answered for each name. A lookup can take seconds, so this is later than `atMs`. */
+  const answeredAtMs = new Map<string, number>();
   /** An immutable copy of `received` for callers, or `null` if the copy is outdated. */
   let answers: DnsAnswers | null = null;
   let polledAtMs = Number.NEGATIVE_INFINITY;
@@ -55,17 +57,24 @@ export function createDnsPoller({ lookup, isPodMissing, clock, onFailure }: DnsP
       if (isMissing || isNotFound(error)) return markUnpublished(previous, clock(), isMissing);
       const reason = getErrorMessage(error);
       onFailure(name, reason);
-      return { kind: 'failed', addresses: previous?.addresses ?? [], atMs, reason };
+      const isRepeated = previous?.kind === 'failed';
+      return { kind: 'failed', addresses: previous?.addresses ?? [], atMs, reason, isRepeated };
     }
   }
 
-  async function refreshName(name: string, waiting: boolean): Promise<void> {
-    if (pending.has(name)) return;
-    pending.add(name);
-    const answer = await resolveName(name, waiting);
-    received.set(name, answer);
-    answers = null;
-    pending.delete(name);
+  /** Joins the name's running lookup, or starts one. Resolves to true if DNS has answered. */
+  function refreshName(name: string, waiting: boolean): Promise<boolean> {
+    const running =
+      pending.get(name) ??
+      resolveName(name, waiting).then((answer) => {
+        received.set(name, answer);
+        answers = null;
+        pending.delete(name);
+        if (answer.kind !== 'failed') answeredAtMs.set(name, clock());
+        return answer.kind !== 'failed';
+      });
+    pending.set(name, running);
+    return running;
   }
 
   return {
@@ -78,19 +87,43 @@ export function createDnsPoller({ lookup, isPodMissing, clock, onFailure }: DnsP
      * rejects. Two flags shorten the interval:
      * - `waiting`: the quorum or a voting member is missing.
      * - `urgent`: an unknown address has connected.
+     *
+     * A failed lookup has the same effect as `waiting`, so that an outage and its end are noticed soon.
      */
     async poll(names: readonly string[], waiting: boolean, urgent: boolean): Promise<void> {
+      const hasFailed = names.some((name) => received.get(name)?.kind === 'failed');
       const intervalMs = urgent
         ? URGENT_INTERVAL_MS
-        : waiting
+        : waiting || hasFailed
           ? WAITING_INTERVAL_MS
           : IDLE_INTERVAL_MS;
       if (names.length === 0 || !hasIntervalPassed(clock() - polledAtMs, intervalMs)) return;
       polledAtMs = clock();
       const wanted = new Set(names);
-      for (const name of received.keys()) if (!wanted.has(name)) received.delete(name);
+      for (const results of [received, answeredAtMs])
+        for (const name of results.keys()) if (!wanted.has(name)) results.delete(name);
       answers = null;
-      await Promise.all(names.map((name) => refreshName(name, waiting)));
+      const idle = names.filter((name) => !pending.has(name));
+      await Promise.all(idle.map((name) => refreshName(name, waiting)));
+    },
+    /** Returns when DNS last answered a lookup of any of these names, with an address or with NXDOMAIN. */
+    getLastAnswerMs(names: readonly string[]): number {
+      return Math.max(...names.map((name) => answeredAtMs.get(name) ?? Number.NEGATIVE_INFINITY));
+    },
+    /**
+     * Resolves when DNS answers for one of these names, or when all their lookups have failed. A name is
+     * left out if its lookup has failed moments ago.
+     */
+    async awaitAnswer(names: readonly string[], waiting: boolean): Promise<void> {
+      const isDue = (name: string): boolean => {
+        const previous = received.get(name);
+        return previous?.kind !== 'failed' || clock() - previous.atMs >= URGENT_INTERVAL_MS;
+      };
+      const lookups = names.filter(isDue).map((name) => refreshName(name, waiting));
+      await new Promise((resolve) => {
+        for (const lookup of lookups) void lookup.then((isAnswered) => isAnswered && resolve(null));
+        void Promise.all(lookups).then(resolve);
+      });
     },
   };
 }

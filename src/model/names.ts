@@ -22,7 +22,19 @@ export type DnsAnswer =
       readonly addresses: readonly Address[];
       readonly atMs: number;
       readonly reason: string;
+      /** True if the previous lookup of the name failed too. */
+      readonly isRepeated?: boolean;
     };
+
+/**
+ * Returns true if DNS itself fails, given the latest results for all other members' names. Neither a lost
+ * query nor the NXDOMAIN for a replaced pod makes every lookup fail twice in a row.
+ */
+export function isDnsOutage(answers: readonly (DnsAnswer | null | undefined)[]): boolean {
+  return (
+    answers.length > 0 && answers.every((answer) => answer?.kind === 'failed' && answer.isRepeated)
+  );
+}
 
 /** The latest DNS results, by member name. A name without an entry has not been looked up yet. */
 export type DnsAnswers = ReadonlyMap<string, DnsAnswer>;
@@ -110,4 +122,9 @@ export function isLocalPodDnsName(name: string, identity: PodIdentity): boolean 
 function startsWithLabels(whole: string, part: string): boolean {
   const bare = part.replace(/\.$/, '').toLowerCase();
   return bare.length > 0 && (whole === bare || whole.startsWith(`${bare}.`));
+}
+
+/** Returns true if a host is an IP address and not a name. */
+export function isAddress(host: string): boolean {
+  return /^[\d.]+$|:/.test(host);
 }

@@ -13,6 +13,7 @@ import type { StopRelease } from './vocabulary.ts';
  * - `other-members`: all other members work, where a majority is not enough.
  * - `voter-list`: the voters and their weights are known, and allow no split brain.
  * - `election`: the remaining voters can elect a leader.
+ * - `dns`: DNS answers, so that the restarted member can find the others.
  * - `mesh`: new connections between the members cross the service mesh.
  * - `confirmed-votes`: the members on which the stop relies have themselves shown that they work.
  */
@@ -27,6 +28,7 @@ export type StopCheckName =
   | 'other-members'
   | 'voter-list'
   | 'election'
+  | 'dns'
   | 'mesh'
   | 'confirmed-votes';
 

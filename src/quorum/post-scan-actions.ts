@@ -9,7 +9,7 @@ import {
 import { hasPossiblyStuckQueue } from './connections/queues.ts';
 import type { Evaluation } from './evaluation.ts';
 import { getFreshServerStatus } from './local/server-faults.ts';
-import { findMemberByAddress, isDnsRecheckDue } from './members/resolve-members.ts';
+import { findMemberByAddress, isDnsRecheckDue, listNamedPeers } from './members/resolve-members.ts';
 
 /**
  * The work that the sidecar should do after it has evaluated the pod's sockets, such as scanning
@@ -90,7 +90,7 @@ function findAddressesToLookUp({
   history,
 }: Evaluation): Address[] {
   const { nowMs } = history;
-  const named = members.filter(({ literal, self }) => !literal && !self);
+  const named = listNamedPeers(members);
   if (named.length === 0) return [];
   const askedMs = Math.min(...named.map(({ answer }) => answer?.atMs ?? Number.NEGATIVE_INFINITY));
   const unknown = sockets.links.filter(({ peer, rows: [row] }) => {

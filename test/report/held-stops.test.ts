@@ -44,7 +44,7 @@ const NEEDED = {
   replication: { role: 'replica', problem: null, writeRisk: 'it is needed' },
 } as const;
 
-/** A string says why the check never waits for a fault. */
+/** A string says why the check has no case here. */
 const FAULTS: Readonly<Record<StopCheckName, readonly Fault[] | string>> = {
   observation: "It waits for the sidecar's own first results.",
   turn: 'It waits for a stop that someone has requested.',
@@ -137,6 +137,7 @@ const FAULTS: Readonly<Record<StopCheckName, readonly Fault[] | string>> = {
       ],
     },
   ],
+  dns: 'It rests on lookups, so dns-outage.test.ts compares it with the findings.',
   mesh: [
     {
       finding: 'mesh-path-failed',

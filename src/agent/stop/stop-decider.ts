@@ -17,6 +17,7 @@ import {
   type StopDecision,
 } from '../../quorum/stop/hold-policy.ts';
 import { SETTLE_MS } from '../../quorum/stop/stop-facts.ts';
+import type { DnsCheck } from './dns-check.ts';
 import type { ElectionPortCheck } from './election-check.ts';
 import { trackRejoinedVoters, trackVotersMissedByPeers } from './rejoined-voters.ts';
 import { collectStopEvidence, haveVotersResponded } from './stop-evidence.ts';
@@ -37,6 +38,7 @@ export interface StopDeciderDependencies {
   readonly hasMembersFile: boolean;
   /** Null if the system has no separate election port, or if `--ask peers` is not set. */
   readonly electionCheck: ElectionPortCheck | null;
+  readonly dnsCheck?: DnsCheck;
   /** Has the leader's port tested, if the pod is in ambient mode. */
   readonly refreshLeaderPort?: () => Promise<void> | undefined;
   /** Reads the mesh proxy's configuration again, if the sidecar asks the proxy at all. */
@@ -53,14 +55,12 @@ export interface StopDeciderDependencies {
 /**
  * Decides whether the local server may stop. `rounds` is the number of complete polls of the peers
  * since the stop was announced, or null for a dry run. If the decision awaits a test of the election
- * ports or the mesh proxy's configuration, `portTest` resolves when the results have arrived.
+ * ports, of DNS or of the mesh proxy's configuration, `tests` resolves when the results have arrived.
  */
-type StopDecider = (
-  rounds: number | null,
-) => StopDecision & { readonly portTest?: Promise<unknown> };
+type StopDecider = (rounds: number | null) => StopDecision & { readonly tests?: Promise<unknown> };
 
 export function createStopDecider(dependencies: StopDeciderDependencies): StopDecider {
-  const { asked, clock, queries, profile, hasMembersFile, electionCheck } = dependencies;
+  const { asked, clock, queries, profile, hasMembersFile, electionCheck, dnsCheck } = dependencies;
   const listRejoined = trackRejoinedVoters(dependencies);
   const listMissedByPeers = trackVotersMissedByPeers(dependencies);
   const readComparisonHistory = trackComparisonHistory(dependencies);
@@ -129,6 +129,7 @@ export function createStopDecider(dependencies: StopDeciderDependencies): StopDe
         missedByPeers: listMissedByPeers(),
         ...readComparisonHistory(),
         openElectionPorts: electionCheck?.readResults() ?? null,
+        dns: dnsCheck?.readResult(),
         canTestMesh: electionCheck?.canTestMesh() ?? false,
         isProxyConfigurationRecent: clock() - (asked().envoy?.atMs ?? clock()) <= SETTLE_MS,
       }),
@@ -153,16 +154,17 @@ export function createStopDecider(dependencies: StopDeciderDependencies): StopDe
       rounds === null
         ? dependencies.report().inQuorum === true || !decision.checks.some(hasFailed)
         : decision.kind === 'held' && !decision.checks.some(hasFailed);
-    return needsTest && (electionCheck !== null || asked().envoy !== null)
-      ? {
-          ...decision,
-          portTest: Promise.all([
+    const portTests =
+      needsTest && (electionCheck !== null || asked().envoy !== null)
+        ? [
             electionCheck?.refresh(),
             dependencies.refreshEnvoy(),
             dependencies.refreshLeaderPort?.(),
-          ]),
-        }
-      : decision;
+          ]
+        : [];
+    const tests =
+      dnsCheck?.readResult() === 'unknown' ? [...portTests, dnsCheck.refresh()] : portTests;
+    return tests.length === 0 ? decision : { ...decision, tests: Promise.all(tests) };
   };
 }
 

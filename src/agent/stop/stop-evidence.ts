@@ -26,7 +26,7 @@ interface CurrentState {
   readonly hasMembersFile: boolean;
 }
 
-interface OwnObservations extends ComparisonHistory {
+interface OwnObservations extends ComparisonHistory, Pick<StopEvidence, 'dns'> {
   readonly clientData: DataPresence;
   /**
    * The voters that rejoined the quorum moments ago. They are not relied on yet, because a voter
@@ -84,6 +84,7 @@ export function collectStopEvidence(
     clientData:
       clientData === 'absent' && asked.server?.status.failover?.activity ? 'unknown' : clientData,
     testsElectionPorts: openElectionPorts !== null,
+    dns: observations.dns,
     mesh: collectMeshEvidence(state, asked, observations),
     isVoterListStated: state.hasMembersFile || doesServerStateVoters(own, asked),
   };

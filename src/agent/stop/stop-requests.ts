@@ -157,8 +157,8 @@ export function createPreStopCoordinator(dependencies: StopDependencies): PreSto
   return {
     async decide() {
       const first = decide(null);
-      await first.portTest;
-      const { portTest: _, ...answer } = first.portTest === undefined ? first : decide(null);
+      await first.tests;
+      const { tests: _, ...answer } = first.tests === undefined ? first : decide(null);
       return answer;
     },
     hold(waitMs, answer) {

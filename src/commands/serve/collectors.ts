@@ -1,11 +1,13 @@
 import {
   listObservers,
   listOtherMembers,
+  listPeerHostNames,
   type MemberContext,
 } from '../../agent/current-members.ts';
 import type { PodEnvironmentProvider, SocketScanOutcome } from '../../agent/loop.ts';
 import { selectPeersToPoll } from '../../agent/peer-selection.ts';
 import { createStatusPollers, type StatusPollers } from '../../agent/pollers.ts';
+import { createDnsCheck, type DnsCheck } from '../../agent/stop/dns-check.ts';
 import type { CertificateWatcherDependencies } from '../../collectors/certificate.ts';
 import {
   createClusterDnsLookup,
@@ -54,6 +56,7 @@ interface CollectorDependencies {
 export interface Collectors
   extends PodEnvironmentProvider,
     Pick<StatusPollers, 'refreshEnvoy' | 'startMeshTests' | 'startLeaderPortTest'> {
+  readonly dnsCheck: DnsCheck;
   getQueryResults(): QueryResults;
   listOtherMembers(): QueryableMember[];
   /** Returns the names of the observers, which are the members that do not vote. */
@@ -163,6 +166,8 @@ export async function createCollectors(
     selectPeers: (peers) => selectPeersToPoll(peers, podName),
   });
 
+  const isWaiting = (): boolean => last === null || needsFrequentDnsPolling(last);
+
   function read(): void {
     void members.poll();
     void certificate.poll();
@@ -174,7 +179,7 @@ export async function createCollectors(
           ...listMemberHostNames(pollers.getResults().leaderMembers),
         ]),
       ],
-      last === null || needsFrequentDnsPolling(last),
+      isWaiting(),
       isUrgent,
     );
     isUrgent = false;
@@ -209,6 +214,13 @@ export async function createCollectors(
       server.invalidate();
       pollers.refreshServer();
     },
+    dnsCheck: createDnsCheck({
+      ...names,
+      clock,
+      schedule,
+      listNames: () => listPeerHostNames(podName, getMembership()),
+      awaitAnswer: (peers) => names.awaitAnswer(peers, isWaiting()),
+    }),
     getQueryResults: pollers.getResults,
     listOtherMembers: () => listOtherMembers(podName, getMembership()),
     listObservers: () => listObservers(podName, getMembership()),

@@ -49,6 +49,7 @@ export function createStopCoordination(
         ?.filter((port) => port !== getListeners()?.port && port !== getListeners()?.healthPort) ??
       null,
     electionCheck,
+    dnsCheck: podContext.dnsCheck,
     refreshEnvoy,
     refreshLeaderPort: () => leaderPortTest?.refresh(),
     clock,

@@ -273,3 +273,8 @@ export function isDnsRecheckDue(
     askedMs < leftMs + DNS_RECHECK_DELAY_MS
   );
 }
+
+/** Lists the other members that are known by a name. The pod's own name can come from /etc/hosts. */
+export function listNamedPeers(members: readonly Member[]): Member[] {
+  return members.filter(({ self, literal }) => !self && !literal);
+}

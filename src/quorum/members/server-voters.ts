@@ -1,5 +1,5 @@
 import { getFirstDnsLabel } from '../../model/member-names.ts';
-import type { DnsAnswers } from '../../model/names.ts';
+import { type DnsAnswers, isAddress } from '../../model/names.ts';
 import type { Observation } from '../../model/observation.ts';
 import type { ServerMember, ServerStatus } from '../../model/server-status.ts';
 import type {
@@ -180,7 +180,7 @@ function addReportedAddresses(
 }
 
 function toHostName(name: string): HostName {
-  return { name, literal: /^[\d.]+$|:/.test(name) };
+  return { name, literal: isAddress(name) };
 }
 
 /** Returns a function that matches hosts to a configured member by name, then by address, then by pod name. */

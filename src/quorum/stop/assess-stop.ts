@@ -45,6 +45,7 @@ const CHECKS: Checks = [
   ...VOTE_CHECKS,
   ['voter-list', checkVoterList],
   ['election', checkElection],
+  ['dns', checkDns],
   ['mesh', checkMesh],
   ['confirmed-votes', checkConfirmedVotes],
 ];
@@ -120,6 +121,20 @@ function checkTurn({ facts: { rule }, ahead }: Stop): OptionalOutcome {
   return ahead.length === 0
     ? passCheck('no other member is stopping')
     : failCheck('the members of this system must stop one at a time');
+}
+
+/** The existing connections outlast an outage of DNS, but a restarted server must look up its peers. */
+function checkDns({ facts: { dns }, self }: Stop): OptionalOutcome {
+  if (dns === undefined) return NOT_NEEDED;
+  if (dns === 'passed') return passCheck("DNS answers the lookups of the other members' names");
+  const risk = 'quorum-at-risk';
+  const reason =
+    dns === 'failed'
+      ? 'the DNS lookups of all other members fail, so a restarted server could not rejoin'
+      : "DNS has not answered a recent lookup of the other members' names";
+  // A member without a vote has nothing to lose, and a new pod on another node may be its repair.
+  if (self?.vote === 'none') return leaveCheckUnknown('not-covered', reason, risk);
+  return dns === 'failed' ? failCheck(reason, risk) : leaveCheckUnknown('pending', reason, risk);
 }
 
 /** A connection does not show whether a member is hung or still syncing, so the votes are counted again without it. */

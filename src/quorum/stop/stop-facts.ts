@@ -80,6 +80,8 @@ export interface StopEvidence {
   readonly clientData: DataPresence;
   /** True if the caller is configured to test the election ports. */
   readonly testsElectionPorts: boolean;
+  /** Whether DNS answers the pod's lookups. Absent unless the caller looks up the other members by name in that pod. */
+  readonly dns?: CheckResult | undefined;
   /** Null outside a service mesh. */
   readonly mesh: {
     /** False if no test connection is possible, so that the configuration must show the whole path. */

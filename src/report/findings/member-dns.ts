@@ -1,6 +1,6 @@
 /** Detects member names that do not resolve. */
 
-import { formatPodFqdn } from '../../model/names.ts';
+import { formatPodFqdn, isAddress, isDnsOutage } from '../../model/names.ts';
 import { getReadinessOverride } from '../../model/readiness.ts';
 import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
 import {
@@ -8,9 +8,14 @@ import {
   isOneShotScan,
   type TrackedConditionKey,
 } from '../../quorum/conditions.ts';
+import { isPeerUnreachable } from '../../quorum/ensemble/partition.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { isListening } from '../../quorum/local/in-quorum.ts';
-import { listRequiredPorts, type Member } from '../../quorum/members/resolve-members.ts';
+import {
+  listNamedPeers,
+  listRequiredPorts,
+  type Member,
+} from '../../quorum/members/resolve-members.ts';
 import { findLocalMemberMissingFromDns } from '../../quorum/readiness/evaluate-readiness.ts';
 import { formatNameList, truncateList } from '../../util/pure/lists.ts';
 import { formatPortNumbersForRole } from '../format.ts';
@@ -20,13 +25,20 @@ import {
   listPodsAbsentFromQuorum,
 } from './absent-pods.ts';
 import { hasSymptomLasted } from './durations.ts';
-import type { FindingWithoutSeverity } from './finding.ts';
+import type { CauseAndRemedy, FindingWithoutSeverity } from './finding.ts';
 
 /**
  * How long a connected member's DNS name may fail to resolve before this is reported. The name of a
  * replaced pod resolves again much sooner.
  */
 const REMOVED_NAME_GRACE_MS = 120_000;
+
+const FAILING_DNS_EXPLANATION: CauseAndRemedy = {
+  cause:
+    "This pod's DNS queries get no answer or an error. The cluster's DNS servers are down, or a network policy that isolates egress does not allow DNS.",
+  remedy:
+    "Check the cluster's DNS pods (kubectl get pod -n kube-system), and allow egress to them on port 53 (5353 on OpenShift), for UDP and TCP, in the network policies of this pod. Restart no member until the names resolve.",
+};
 
 export function listDnsSymptoms(evaluation: Evaluation): TrackedConditionKey[] {
   const conditions: TrackedConditionKey[] = [];
@@ -62,7 +74,48 @@ export function listUnresolvedMembers({ members, history }: Evaluation): Member[
   );
 }
 
-export function detectUnresolvedMembers(evaluation: Evaluation): FindingWithoutSeverity | null {
+/** Returns the other members if the lookups of all their names fail repeatedly, and otherwise none. */
+function listPeersDuringDnsOutage({ members, peers }: Evaluation): Member[] {
+  const named = listNamedPeers(members);
+  // An isolated pod does not reach DNS either, but DNS is then not at fault.
+  const isIsolated = peers.every(({ reach }) => isPeerUnreachable(reach));
+  return !isIsolated && isDnsOutage(named.map(({ answer }) => answer)) ? named : [];
+}
+
+/** Explains why a server without a quorum does not connect to its peers. */
+export function explainDnsOutage(evaluation: Evaluation): CauseAndRemedy | null {
+  // A server that has stored the members' addresses needs no lookup to dial them.
+  const hosts = evaluation.observation.asked.server?.status.members?.flatMap((one) => one.hosts);
+  const dialsAddresses = hosts !== undefined && hosts.length > 1 && hosts.every(isAddress);
+  return dialsAddresses || listPeersDuringDnsOutage(evaluation).length === 0
+    ? null
+    : { ...FAILING_DNS_EXPLANATION, explainedBy: ['members-unresolved'] };
+}
+
+/** An outage of DNS gets no grace period, because the replacement of a pod does not cause one. */
+function detectDnsOutage(evaluation: Evaluation): FindingWithoutSeverity | null {
+  const failing = listPeersDuringDnsOutage(evaluation);
+  if (failing.length === 0) return null;
+  const isIn = evaluation.quorumStatus.inQuorum.kind === 'in';
+  return {
+    code: isIn ? 'quorum-at-risk' : 'members-unresolved',
+    certainty: 'confirmed',
+    summary: `The DNS lookups of all other members fail, so ${isIn ? 'a restarted server could not rejoin' : 'the server cannot find them by name'}: ${formatNameList(failing.map(({ name }) => name))}.`,
+    evidence: formatDnsResults(failing),
+    ...FAILING_DNS_EXPLANATION,
+  };
+}
+
+/** Reports an outage of DNS, or else the single names that do not resolve. */
+export function detectFailedLookups(evaluation: Evaluation): FindingWithoutSeverity[] {
+  const outage = detectDnsOutage(evaluation);
+  if (outage !== null) return [outage];
+  return [detectUnresolvedMembers(evaluation), detectRemovedNames(evaluation)].filter(
+    (finding) => finding !== null,
+  );
+}
+
+function detectUnresolvedMembers(evaluation: Evaluation): FindingWithoutSeverity | null {
   const absent = listPodsAbsentFromQuorum(evaluation);
   // A name that has resolved before is spelled correctly and its pod has existed, so no grace period applies.
   if (absent.some(({ addresses }) => addresses.length > 0))
@@ -131,7 +184,7 @@ function isLookupFailing({ answer }: Member): boolean {
 }
 
 /** Detects connected members whose names no longer resolve, because they are missing or DNS does not answer. */
-export function detectRemovedNames({
+function detectRemovedNames({
   members,
   peers,
   quorumStatus,
@@ -155,11 +208,6 @@ export function detectRemovedNames({
       'The headless Service was deleted, its selector no longer matches these pods, or it does not publish unready pods.',
     remedy:
       'Compare the selector of the headless Service with the labels of the pods (kubectl get endpointslices), and set publishNotReadyAddresses: true on it.',
-    ...(gone.every(({ answer }) => answer?.kind === 'failed') && {
-      cause:
-        "This pod's DNS queries get no answer or an error. The cluster's DNS servers are down, or a network policy that isolates egress does not allow DNS.",
-      remedy:
-        "Restart no member until the names resolve. Check the cluster's DNS pods (kubectl get pod -n kube-system), and allow egress to them on port 53, for UDP and TCP, in the network policies of this pod.",
-    }),
+    ...(gone.every(({ answer }) => answer?.kind === 'failed') && FAILING_DNS_EXPLANATION),
   };
 }
