@@ -14,6 +14,7 @@ import {
   listVotersByState,
   selectSharedQuorumFields,
 } from '../../model/member-report.ts';
+import { isAddress } from '../../model/names.ts';
 import { isPeerPort, type PortSpec, type Profile, type QuorumRule } from '../../model/profile.ts';
 import type { PeerReport, Report } from '../../model/report.ts';
 import type { Address } from '../../model/socket.ts';
@@ -318,15 +319,24 @@ function findListMismatches(
     new Set([name, ...peers.map((peer) => resolveName(peer.name))]);
   const localPeers = local.report.peers.entries;
   const ours = listMembers(local.name, localPeers);
-  return [...reports].flatMap(([name, { peers }]) => {
+  return [...reports].flatMap(([name, report]) => {
+    const { peers } = report;
     // Skip the comparison if the peer's member list is truncated or either list is empty. A sidecar
     // that is configured with only the cluster size has an empty list.
     if (!peers.isWhole || peers.entries.length === 0 || localPeers.length === 0) return [];
     const theirs = listMembers(name, peers.entries);
     const more = [...theirs].filter((member) => !ours.has(member));
     const fewer = [...ours].filter((member) => !theirs.has(member));
-    return more.length + fewer.length === 0 ? [] : [{ name, more, fewer }];
+    const differences = [...more, ...fewer];
+    // A sidecar keeps the last list of a failed server, so it misses the later changes of address.
+    const mayBeOutdated =
+      [local.report, report].some(hasServerFailed) && differences.some(isAddress);
+    return differences.length === 0 || mayBeOutdated ? [] : [{ name, more, fewer }];
   });
+}
+
+function hasServerFailed({ role, fault }: MemberReport): boolean {
+  return role === 'absent' || fault === 'hung';
 }
 
 /**

@@ -313,3 +313,24 @@ test('ensemble findings name the settings of the configured system', () => {
     assert.doesNotMatch(remedy, /null|undefined/);
   }
 });
+
+test('the outdated address in the last list of a stopped server is no mismatch', () => {
+  function listPeer(name: string, role: 'absent' | 'member') {
+    const report = buildMemberReport(1, { role });
+    const added = {
+      name,
+      addresses: [],
+      status: 'missing',
+      reach: 'unknown',
+      vitals: null,
+    } as const;
+    return { ...report, peers: [...report.peers.slice(0, 3), added] };
+  }
+  const countMismatches = (other: ReturnType<typeof listPeer>) => [
+    viewFrom(buildMemberReport(0), ['zk-1.zk', other]).mismatches.length,
+    viewFrom(other, ['zk-0.zk', buildMemberReport(0)]).mismatches.length,
+  ];
+  assert.deepEqual(countMismatches(listPeer('10.0.0.9', 'absent')), [0, 0]);
+  assert.deepEqual(countMismatches(listPeer('10.0.0.9', 'member')), [1, 1]);
+  assert.deepEqual(countMismatches(listPeer('zk-9.zk', 'absent')), [1, 1]);
+});
