@@ -6,6 +6,7 @@ import type { TcpState } from '../model/socket.ts';
 import {
   formatPrimaryFinding,
   groupFindingsByCause,
+  isNotServingExplained,
   SYMPTOMS_HEADING,
 } from '../problems/finding-groups.ts';
 import { replaceControlCharacters } from '../util/terminal.ts';
@@ -75,9 +76,12 @@ function checkReadiness(view: SidecarStateReader, watched: MonitoredTargets): He
   if (isReady(view, report)) {
     return { ...result, passed: true, reason: report.bootstrap ? explanation : null };
   }
+  const cause = isNotServingExplained(report.findings)
+    ? formatPrimaryFinding(report.findings)
+    : null;
   const reason = view.stopping()
     ? 'quorum-probe is shutting down and reports not ready while connections drain'
-    : explanation;
+    : (cause ?? explanation);
   return { ...result, passed: false, reason, ...describeConsequences(report) };
 }
 

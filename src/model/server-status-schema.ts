@@ -53,6 +53,8 @@ const replicationSchema = z.strictObject({
    * the server, such as "has no synced replica".
    */
   problem: printableTextSchema.nullable(),
+  /** The host of the primary that a replica is configured to follow, while it receives no data from it. */
+  unreachedPrimary: printableTextSchema.optional(),
   /** True if the role is unknown because the server has rejected the login or denied the request. */
   isDenied: z.boolean().optional(),
   /** The system's own name for a primary together with its replicas. */

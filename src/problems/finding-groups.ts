@@ -1,5 +1,5 @@
 /** Groups the findings of a report for display. */
-import { type FindingCode, hasRole } from './findings.ts';
+import { type FindingCode, findFindingDefinition, hasRole } from './findings.ts';
 import type { Severity } from './severity.ts';
 
 /** The heading of the problems that are probably symptoms of the root cause shown above them. */
@@ -21,8 +21,9 @@ export function groupFindingsByCause<Finding extends ClassifiedFinding>(
   const critical = problems.find(({ severity }) => severity === 'critical');
   // Prefer the first critical problem, unless it is only a symptom. In that case, take the first
   // problem in the list, because causes are sorted before their symptoms.
-  const first =
-    critical === undefined || hasRole(critical.code, 'symptom') ? problems[0] : critical;
+  const isExplained =
+    critical === undefined || hasRole(critical.code, 'symptom') || isNotServingExplained(problems);
+  const first = isExplained ? problems[0] : critical;
   const isLost = critical?.code === 'no-quorum';
   const isSymptom = (finding: Finding): boolean =>
     finding !== first &&
@@ -36,6 +37,15 @@ export function groupFindingsByCause<Finding extends ClassifiedFinding>(
     others: problems.filter((finding) => finding !== first && !isSymptom(finding)),
     notes: findings.filter(({ severity }) => severity === 'info'),
   };
+}
+
+/** Returns true if a report has moved a warning ahead of `server-not-serving`, because it explains that state. */
+export function isNotServingExplained([first, second]: readonly ClassifiedFinding[]): boolean {
+  return (
+    first?.severity === 'warning' &&
+    findFindingDefinition(first.code)?.severity === 'warning' &&
+    second?.code === 'server-not-serving'
+  );
 }
 
 /**

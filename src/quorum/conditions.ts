@@ -20,6 +20,8 @@ export type TrackedConditionKey =
   | 'had-data-server'
   /** The members file enables TLS between the members. */
   | 'quorum-tls-in-file'
+  /** When the server last served, it reached its peers at addresses that no member has. */
+  | 'translated-addresses'
   /** A member of a gossip cluster has a working peer, or has lost the last one since it started. */
   | 'has-peer'
   | 'lost-peers'

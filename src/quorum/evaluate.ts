@@ -33,6 +33,7 @@ import { findRequiredVotes } from './local/active-voters.ts';
 import { updateConnectFailures } from './local/connect-failures.ts';
 import { isDedicatedLeader } from './local/dedicated-leader.ts';
 import { findFaultyPeers } from './local/faulty-peers.ts';
+import { updateOldAddresses } from './local/old-addresses.ts';
 import { evaluateConfiguredPeers, evaluateQuorumStatus } from './local/quorum-status.ts';
 import { markSharedHost } from './local/shared-host.ts';
 import { rejectClientAddresses } from './members/client-addresses.ts';
@@ -106,6 +107,7 @@ function evaluateScan(
   return {
     ...conclusions,
     connectFailures: updateConnectFailures(previous.connectFailures, conclusions),
+    oldAddresses: updateOldAddresses(previous.oldAddresses, conclusions),
     ...evaluateReadiness(conclusions, previous),
   };
 }

@@ -6,6 +6,7 @@ import type { QuorumRuleInput } from './connections/quorum-peers.ts';
 import type { LastConnectedTimeByMember, TrafficByPeer } from './connections/traffic.ts';
 import type { EnsembleEvaluation } from './ensemble/evaluate-ensemble.ts';
 import type { ConnectFailure } from './local/connect-failures.ts';
+import type { OldAddress } from './local/old-addresses.ts';
 import type { ConfiguredPeer, QuorumStatus } from './local/quorum-status.ts';
 import type { AddressHistory } from './members/resolve-members.ts';
 import type { VoterListDifference } from './members/server-voters.ts';
@@ -48,6 +49,7 @@ export interface Evaluation extends QuorumRuleInput, PeerNetworkHistory, Ensembl
   /** Peers whose heartbeats have stopped. */
   readonly silences: readonly PeerHeartbeatOutage[];
   readonly connectFailures: readonly ConnectFailure[];
+  readonly oldAddresses: readonly OldAddress[];
   readonly readiness: Readiness;
   readonly bootstrap: BootstrapReadinessState;
   readonly missingPods: MissingPodState;

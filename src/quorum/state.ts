@@ -23,6 +23,7 @@ import type { ConnectFailure } from './local/connect-failures.ts';
 import { listCoordinatorHeartbeatConditions } from './local/coordinator-heartbeats.ts';
 import { listPeerFaultTrackingKeys } from './local/faulty-peers.ts';
 import { countVotersWithUnknownAddress } from './local/in-quorum.ts';
+import { listTranslationConditions, type OldAddress } from './local/old-addresses.ts';
 import { isServerFaultTheOnlyProblem } from './local/quorum-status.ts';
 import { listGossipConditions } from './local/rules/gossip.ts';
 import { hasServerAnswered } from './local/server-faults.ts';
@@ -37,6 +38,7 @@ export interface StateBetweenScans extends ReadinessState, PeerNetworkHistory {
   readonly conditions: ConditionAges;
   readonly queues: SocketQueueStates;
   readonly connectFailures: readonly ConnectFailure[];
+  readonly oldAddresses: readonly OldAddress[];
   /** True if a connection to another member has worked at any time since the sidecar started. */
   readonly everLinked: boolean;
   /**
@@ -79,6 +81,7 @@ export const STATE_BEFORE_FIRST_SCAN: StateBetweenScans = {
   traffic: new Map(),
   lastStableLinks: new Map(),
   connectFailures: [],
+  oldAddresses: [],
   counterSamples: [],
   everInQuorum: false,
   bootstrap: { kind: 'waiting' },
@@ -113,6 +116,7 @@ export function buildStateForNextScan(
     traffic: evaluation.traffic,
     lastStableLinks: evaluation.lastStableLinks,
     connectFailures: evaluation.connectFailures,
+    oldAddresses: evaluation.oldAddresses,
     addressHistory: evaluation.addressHistory,
     readiness,
     outages,
@@ -182,6 +186,7 @@ function listActiveConditions(evaluation: Evaluation): TrackedConditionKey[] {
     ...listEnsembleConditionKeys(evaluation),
     ...listCoordinatorHeartbeatConditions(evaluation),
     ...listOutvotedPrimaryConditions(evaluation.observation),
+    ...listTranslationConditions(evaluation),
     `role ${role}`,
   ];
   if (role !== 'absent') active.push('server-running', ...listGossipConditions(evaluation));

@@ -259,6 +259,30 @@ test('control characters in a finding or reason cannot add a line', async (t) =>
   assert.ok(!lines.includes('[+]fake ok'));
 });
 
+test('a member that waits for its server names a known cause first', async (t) => {
+  const readiness = {
+    state: 'awaiting-server',
+    by: null,
+    since: null,
+    until: null,
+    reason: '',
+  } as const;
+  const text = {
+    certainty: 'confirmed',
+    summary: 'It is so.',
+    evidence: [],
+    cause: '',
+    remedy: 'Act.',
+  } as const;
+  const findings = [
+    { ...text, code: 'stale-peer-address', severity: 'warning' },
+    { ...text, code: 'server-not-serving', severity: 'critical' },
+  ] as const;
+  const report = createLeaderReport({ ready: false, readiness, findings });
+  const { get } = await serve(t, createFakeView(report));
+  assert.match((await get('/readyz')).body, /^stale-peer-address: It is so\. Remedy: Act\.\n/);
+});
+
 test('a member reports how long it has been waiting for its server', async (t) => {
   const since = new Date(Date.now() - 60_000).toISOString();
   const readiness = { state: 'awaiting-server', by: null, since, until: null, reason: '' } as const;

@@ -126,10 +126,11 @@ async function queryShard(
     };
     return { replication: { role: 'primary', problem: null, group, ...details }, redundancy };
   }
-  const problem = parseReplication(replication)?.problem ?? null;
+  const link = parseReplication(replication);
+  const problem = link?.problem ?? null;
   const others = peers.filter(({ member, isFailing }) => !member.voter && !isFailing);
   const risk = problem === null && (await findWriteRisk(send, replication, others.length));
-  return { replication: { role: 'replica', problem, group, ...risk }, redundancy };
+  return { replication: { ...link, role: 'replica', problem, group, ...risk }, redundancy };
 }
 
 function checkReply(

@@ -1,5 +1,7 @@
 /** Parses the reply to `INFO replication`. */
 import type { Replication, ServerStatus } from '../../model/server-status.ts';
+import { extractHost } from '../server/hosts.ts';
+import { readInfoField } from './resp.ts';
 
 export function describeUnreadReplication({ state, reason }: ServerStatus): Replication {
   return {
@@ -17,8 +19,14 @@ export function parseReplication(info: string): Replication | null {
     };
   if (!/^role:slave$/m.test(info)) return null;
   // The link is up only after the replica has received and loaded all data (`REPL_STATE_CONNECTED`).
-  const isSynced = /^master_link_status:up$/m.test(info);
-  return { role: 'replica', problem: isSynced ? null : 'has not synced with its master' };
+  if (/^master_link_status:up$/m.test(info)) return { role: 'replica', problem: null };
+  const isCopying = /^master_sync_in_progress:1$/m.test(info);
+  const host = isCopying ? null : extractHost(readInfoField(info, 'master_host'));
+  return {
+    role: 'replica',
+    problem: 'has not synced with its master',
+    ...(host !== null && { unreachedPrimary: host }),
+  };
 }
 
 /**

@@ -1,47 +1,33 @@
-import type { Link } from '../../model/link.ts';
 import { formatPodFqdn, isLocalPodService } from '../../model/names.ts';
 import { getQuorumPort } from '../../model/profile.ts';
-import type { Address } from '../../model/socket.ts';
 import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
 import { formatPolicyCommand } from '../../problems/policy-command.ts';
 import { hasConditionLasted, type TrackedConditionKey } from '../../quorum/conditions.ts';
 import { isOnUnlistedNetwork } from '../../quorum/connections/other-networks.ts';
-import {
-  getConnectionsByPortName,
-  isConnectionSeenInTwoScans,
-} from '../../quorum/connections/peer-connections.ts';
+import { getConnectionsByPortName } from '../../quorum/connections/peer-connections.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
-import type { PeerConnectionHistory } from '../../quorum/input.ts';
 import { countVotersWithUnknownAddress } from '../../quorum/local/in-quorum.ts';
-import {
-  countVoters,
-  DNS_RECHECK_DELAY_MS,
-  type FormerAddressOwner,
-  findFormerAddressOwner,
-  findMemberByAddress,
-} from '../../quorum/members/resolve-members.ts';
+import { countVoters, findMemberByAddress } from '../../quorum/members/resolve-members.ts';
 import { formatNameList, truncateList } from '../../util/pure/lists.ts';
 import { quoteShellArgument } from '../../util/pure/shell.ts';
 import { formatSocketEvidence } from '../format.ts';
-import { getRequiredDurationMs, hasSymptomLasted } from './durations.ts';
+import { getRequiredDurationMs } from './durations.ts';
 import type { FindingWithoutSeverity, ProblemDetector } from './finding.ts';
 import {
-  detectRemovedNames,
+  detectFailedLookups,
   detectUnpublishedPod,
-  detectUnresolvedMembers,
   formatDnsResults,
   isUnresolved,
   listDnsSymptoms,
 } from './member-dns.ts';
-import { isTargetSuperseded } from './peer-facts.ts';
+import { detectStaleAddresses } from './stale-addresses.ts';
 
 /** Detects problems with the configured member list and with the members' DNS names. */
 export const MEMBER_DETECTORS: readonly ProblemDetector[] = [
   detectServiceMismatch,
   detectUnlistedPod,
-  detectUnresolvedMembers,
+  detectFailedLookups,
   detectUnpublishedPod,
-  detectRemovedNames,
   detectStaleAddresses,
   detectUnmatchedMembers,
   detectVoterDifference,
@@ -52,8 +38,6 @@ const POLICY_UPDATE_REMEDY = `If an admission policy adds the sidecar, update it
 
 export function listMemberListSymptoms(evaluation: Evaluation): TrackedConditionKey[] {
   const conditions = listDnsSymptoms(evaluation);
-  for (const { link } of listLinksToNonMembers(evaluation))
-    conditions.push(`finding stale-peer-address ${link.key}`);
   if (isPodUnlisted(evaluation)) conditions.push('finding not-a-member self');
   return conditions;
 }
@@ -107,74 +91,6 @@ function detectUnlistedPod(evaluation: Evaluation): FindingWithoutSeverity | nul
 }
 
 /**
- * Lists the outbound connections to addresses that belong to no member. The list is empty while any
- * member's name is unresolved, because that member could have any address.
- */
-function listLinksToNonMembers({
-  members,
-  sockets,
-}: Evaluation): { link: Link; address: Address }[] {
-  const allKnown = members.every(
-    ({ literal, self, answer }) => literal || self || answer?.kind === 'published',
-  );
-  if (members.length === 0 || !allKnown) return [];
-  return sockets.links.flatMap((link) => {
-    const { direction, peer: address } = link;
-    if (direction === 'inbound' || address === null) return [];
-    if (sockets.podAddresses.includes(address) || findMemberByAddress(members, address)) return [];
-    return { link, address };
-  });
-}
-
-/** Detects outbound connections to addresses that no longer belong to any member. */
-function detectStaleAddresses(evaluation: Evaluation): FindingWithoutSeverity | null {
-  const { members, addressHistory, history, settings } = evaluation;
-  const { resolvesNames, staleAddress } = settings.profile.advice;
-  const stale = listLinksToNonMembers(evaluation).flatMap(({ link, address }) => {
-    if (link.state !== 'up' && isTargetSuperseded(evaluation, { address, port: link.port }))
-      return [];
-    const former = findFormerAddressOwner(addressHistory, members, address);
-    if (former === null && isOnUnlistedNetwork(evaluation, link)) return [];
-    if (!isPeerAddressStale(link, former, history) || !isConnectionSeenInTwoScans(link, history))
-      return [];
-    const now =
-      former === null
-        ? null
-        : `${former.member.name} is ${formatNameList(former.member.addresses)} now`;
-    return [{ rows: link.rows, former, text: now === null ? address : `${address} (${now})` }];
-  });
-  if (stale.length === 0) return null;
-  return {
-    code: 'stale-peer-address',
-    certainty: 'confirmed',
-    summary: `This member is connected, or connecting, to addresses that no member has: ${formatNameList(stale.map(({ text }) => text))}.`,
-    evidence: [...formatSocketEvidence(stale), ...formatDnsResults(members)],
-    cause: `The peer's pod was replaced and got another address, and this server still uses the one it resolved before${stale.every(({ former }) => former !== null) ? '' : "; or quorum-probe's list of members is out of date"}.`,
-    remedy: `${formatFindingRemedy('stale-peer-address', { NOTE: resolvesNames })}${staleAddress === null ? '' : ` ${staleAddress}`}`,
-  };
-}
-
-/**
- * Returns true if a connection goes to an outdated peer address. Either two DNS lookups have
- * confirmed that the peer has a new address, or the address has matched no member for the whole
- * grace period.
- */
-function isPeerAddressStale(
-  link: Link,
-  former: FormerAddressOwner | null,
-  history: PeerConnectionHistory,
-): boolean {
-  // Accept a working connection to an address that no member ever had, because it probably reaches
-  // a member through a ClusterIP, NAT or a mesh.
-  if (former === null && link.state === 'up') return false;
-  if (hasSymptomLasted(history, 'stale-peer-address', link.key)) return true;
-  const answer = former?.member.answer;
-  return (
-    answer?.kind === 'published' && answer.atMs >= (former?.leftMs ?? 0) + DNS_RECHECK_DELAY_MS
-  );
-}
-
-/**
  * Detects connections that are counted toward the quorum although their source address matches no
  * configured member, for example because of NAT.
  */
@@ -208,8 +124,10 @@ function detectVoterDifference({
   voterListDifference,
   configuredEnsemble,
   size,
+  quorumStatus,
 }: Evaluation): FindingWithoutSeverity | null {
-  if (voterListDifference === null) return null;
+  // The last list of a stopped server may be outdated.
+  if (voterListDifference === null || quorumStatus.role === 'absent') return null;
   const { onlyOnServer, onlyConfigured } = voterListDifference;
   return {
     code: 'configured-voters-differ',

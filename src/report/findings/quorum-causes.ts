@@ -14,6 +14,7 @@ import {
 import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
 import { type FindingCode, listFindingCodes } from '../../problems/findings.ts';
 import { MESH_HINT_BY_KIND, MESH_HINTS } from '../../problems/mesh-advice.ts';
+import { isOneShotScan } from '../../quorum/conditions.ts';
 import {
   isConnectionSeenInTwoScans,
   isPendingConnect,
@@ -45,6 +46,7 @@ import {
   listPeerEndpoints,
 } from './join.ts';
 import { explainLoneServer } from './lone-server.ts';
+import { explainDnsOutage } from './member-dns.ts';
 import { adviseExcludingPorts, formatFilteredPorts } from './mesh-remedies.ts';
 import {
   areAllPeersUnreachable,
@@ -54,6 +56,7 @@ import {
   isMeshConfigUnknown,
   listPeersWithoutWorkingConnection,
 } from './peer-facts.ts';
+import { explainStaleAddresses, listStaleAddresses } from './stale-addresses.ts';
 
 /**
  * The codes of the network problems that can explain a broken connection between members, with the
@@ -86,6 +89,8 @@ const EXPLAINERS: readonly ((evaluation: Evaluation) => CauseAndRemedy | null)[]
   explainHungServer,
   explainProxyAsPeer,
   explainFormerVoters,
+  explainDnsOutage,
+  explainOldAddresses,
   explainTimeouts,
   // Unanswered attempts to reach its seeds explain why a server knows no other member.
   (evaluation) =>
@@ -197,6 +202,20 @@ function selectTargetsBlockingQuorum(
   if (!hasElectionMajority(evaluation)) return targets;
   const electionPorts = getElectionPort(evaluation.settings.profile)?.ports ?? [];
   return targets.filter(({ port }) => !electionPorts.includes(port));
+}
+
+/** A server that dials old addresses gets no response either, so this cause precedes the timeouts. */
+function explainOldAddresses(evaluation: Evaluation): CauseAndRemedy | null {
+  if (isOneShotScan(evaluation.history)) return null;
+  const stale = listStaleAddresses(evaluation);
+  const isBlocked = stale.some((old) =>
+    old.source === 'sockets'
+      ? selectTargetsBlockingQuorum(evaluation, [old]).length > 0
+      : old.source === 'member-list',
+  );
+  return isBlocked
+    ? { ...explainStaleAddresses(stale, evaluation), explainedBy: ['stale-peer-address'] }
+    : null;
 }
 
 function explainTimeouts(evaluation: Evaluation): CauseAndRemedy | null {

@@ -81,6 +81,7 @@ function detectUnresponsiveServer(evaluation: Evaluation): FindingWithoutSeverit
 function detectServerNotServing({
   observation,
   quorumStatus,
+  oldAddresses,
 }: Evaluation): FindingWithoutSeverity | null {
   const status = getFreshServerStatus(observation)?.status;
   if (
@@ -89,6 +90,7 @@ function detectServerNotServing({
     quorumStatus.inQuorumByLinks.kind === 'out'
   )
     return null;
+  const followsOldAddress = oldAddresses.some(({ source }) => source === 'replication');
   return {
     code: 'server-not-serving',
     certainty: 'confirmed',
@@ -97,7 +99,7 @@ function detectServerNotServing({
     cause:
       "The server's own status shows a problem that its connections do not. It may still be starting, electing a leader or catching up, or it may be sealed or belong to another cluster.",
     remedy: formatFindingRemedy('server-not-serving'),
-    explainedBy: ['former-voters'],
+    explainedBy: ['former-voters', ...(followsOldAddress ? (['stale-peer-address'] as const) : [])],
   };
 }
 

@@ -1,0 +1,99 @@
+/** Detects that the server still uses the address that a member had before its pod was replaced. */
+import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
+import { isOneShotScan } from '../../quorum/conditions.ts';
+import type { Evaluation } from '../../quorum/evaluation.ts';
+import type { OldAddress } from '../../quorum/local/old-addresses.ts';
+import {
+  DNS_RECHECK_DELAY_MS,
+  findFormerAddressOwner,
+} from '../../quorum/members/resolve-members.ts';
+import { formatNameList, truncateList } from '../../util/pure/lists.ts';
+import { formatSocketEvidence } from '../format.ts';
+import { getRequiredDurationMs } from './durations.ts';
+import type { CauseAndRemedy, FindingWithoutSeverity } from './finding.ts';
+import { formatDnsResults } from './member-dns.ts';
+import { isTargetSuperseded } from './peer-facts.ts';
+
+const CODE = 'stale-peer-address';
+
+export function listStaleAddresses(evaluation: Evaluation): OldAddress[] {
+  return evaluation.oldAddresses.filter(
+    (old) => !isHarmless(old, evaluation) && isConfirmed(old, evaluation),
+  );
+}
+
+function isHarmless(old: OldAddress, evaluation: Evaluation): boolean {
+  if (old.source !== 'sockets') return false;
+  const isConnected = evaluation.sockets.links.some(
+    ({ peer, port, state }) => peer === old.address && port === old.port && state === 'up',
+  );
+  return !isConnected && isTargetSuperseded(evaluation, old);
+}
+
+/**
+ * Returns true if the server has used the address for the whole grace period, or has dialed it after two
+ * DNS lookups have shown the member's new address.
+ */
+function isConfirmed(old: OldAddress, { history, addressHistory, members }: Evaluation): boolean {
+  if (isOneShotScan(history) || old.lastSeenMs - old.sinceMs >= getRequiredDurationMs(CODE))
+    return true;
+  const former = findFormerAddressOwner(addressHistory, members, old.address);
+  const answer = former?.member.answer;
+  if (old.source !== 'sockets' || former === null || answer?.kind !== 'published') return false;
+  return Math.min(answer.atMs, old.lastSeenMs) >= former.leftMs + DNS_RECHECK_DELAY_MS;
+}
+
+export function detectStaleAddresses(evaluation: Evaluation): FindingWithoutSeverity | null {
+  const stale = listStaleAddresses(evaluation);
+  if (stale.length === 0) return null;
+  const { members, addressHistory, sockets } = evaluation;
+  const addresses = new Set(stale.map(({ address }) => address));
+  const labels = [...addresses].map((address) => {
+    const member = findFormerAddressOwner(addressHistory, members, address)?.member;
+    return member
+      ? `${address} (${member.name} is ${formatNameList(member.addresses)} now)`
+      : address;
+  });
+  const links = sockets.links.filter(
+    ({ direction, peer }) => direction === 'outbound' && addresses.has(peer ?? ''),
+  );
+  const statements = stale.flatMap(({ source, address }) =>
+    source === 'sockets' ? [] : `server status: ${STATEMENTS[source]} ${address}`,
+  );
+  return {
+    code: CODE,
+    certainty: 'confirmed',
+    summary: `This member is connected, or connecting, to addresses that no member has: ${formatNameList(labels)}.`,
+    evidence: [
+      ...formatSocketEvidence(links),
+      ...truncateList(statements),
+      ...formatDnsResults(members),
+    ],
+    ...explainStaleAddresses(stale, evaluation),
+  };
+}
+
+const STATEMENTS = {
+  'member-list': 'the member list has',
+  replication: 'the replica cannot sync with its primary at',
+};
+
+/** The system's own repair comes first, because a restart does not help a server that stores the addresses. */
+export function explainStaleAddresses(
+  stale: readonly OldAddress[],
+  { settings, addressHistory, members }: Evaluation,
+): CauseAndRemedy {
+  const { resolvesNames, staleAddress } = settings.profile.advice;
+  const repairs = [
+    stale.some(({ source }) => source !== 'replication') && staleAddress,
+    stale.some(({ source }) => source === 'replication') && staleAddress,
+    formatFindingRemedy(CODE, { NOTE: resolvesNames }),
+  ];
+  const areOwnersKnown = stale.every(
+    ({ address }) => findFormerAddressOwner(addressHistory, members, address) !== null,
+  );
+  return {
+    cause: `The peer's pod was replaced and got another address, and this server still uses the one it resolved before${areOwnersKnown ? '' : "; or quorum-probe's list of members is out of date"}.`,
+    remedy: [...new Set(repairs)].filter(Boolean).join(' '),
+  };
+}
