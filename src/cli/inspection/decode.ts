@@ -126,9 +126,7 @@ function decodeMember(
   membership: Membership,
 ): ParsedMemberData {
   const isStatusInconclusive = hasInconclusiveTimeout(collected, membership.pods);
-  const pod: CollectedPod = isStatusInconclusive
-    ? { ...collected, server: null, srvr: null }
-    : collected;
+  const pod: CollectedPod = isStatusInconclusive ? removeServerStatus(collected) : collected;
   const own = membership.byPod.get(pod.facts.name);
   const [first, second] = pod.reads;
   const readings = pod.reads.map((read) => parseProcSnapshot(read, pod, profile, names));
@@ -336,4 +334,8 @@ function detectProfileMismatch(
   return other === undefined || hosts.length === 0
     ? null
     : `no pod listens on the ports of ${profile.title}, but the ports of ${other.title} are open; set --profile ${other.name}`;
+}
+
+export function removeServerStatus(pod: CollectedPod): CollectedPod {
+  return { ...pod, server: null, srvr: null };
 }

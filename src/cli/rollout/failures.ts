@@ -1,22 +1,11 @@
 /** Lists the failures that a state shows. Unlike the next step, the list is not limited to the first of them. */
-import type { RolloutRisk } from '../../problems/rollout-risks.ts';
 import { assessStop } from '../../quorum/stop/assess-stop.ts';
 import { describePartitions } from '../../quorum/stop/vote-checks.ts';
 import { describeLostRedundancy } from './data-plan.ts';
 import { listRefusals } from './refusals.ts';
 import { omitRiskOffers } from './risks.ts';
 import { isLeftOut, type RolloutPodSelection } from './selection.ts';
-import type { RolloutPod, RolloutState } from './state.ts';
-
-export interface Failure {
-  /** The pod that may not stop. Null if the failure keeps the rollout from being complete. */
-  readonly pod: string | null;
-  /** Identifies the failure among those of the same pod, whatever its wording. */
-  readonly id: string;
-  /** A clause that describes the failure. */
-  readonly reason: string;
-  readonly risk: RolloutRisk | null;
-}
+import type { Failure, RolloutPod, RolloutState } from './state.ts';
 
 type Fault = Omit<Failure, 'pod'>;
 

@@ -87,10 +87,14 @@ async function requestAnswer(
   port: number,
   hasReported: boolean,
 ): Promise<string | StopCheck<string>> {
-  const forwarded = await withPortForward({ kubectl, pod }, port, (localPort) =>
-    sendWithTlsFallback((client) =>
-      sendHttpGetWithLimits({ ...REQUEST, port: localPort, ...(client && { client }) }),
-    ),
+  const forwarded = await withPortForward(
+    { kubectl, pod },
+    port,
+    (localPort) =>
+      sendWithTlsFallback((client) =>
+        sendHttpGetWithLimits({ ...REQUEST, port: localPort, ...(client && { client }) }),
+      ),
+    ({ response }) => response.kind !== 'body',
   );
   if ('error' in forwarded)
     return describeMissingAnswer(forwarded.error, !isForbiddenReason(forwarded.error));

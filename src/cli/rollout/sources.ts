@@ -4,6 +4,7 @@ import type { RolloutRisk } from '../../problems/rollout-risks.ts';
 import { groupBy } from '../../util/pure/collections.ts';
 import { joinWithAnd } from '../../util/terminal.ts';
 import type { CollectedEnsembleData, CollectedPod } from '../inspection/collect/collection.ts';
+import { removeServerStatus } from '../inspection/decode.ts';
 import type { EnsembleInspectionResult } from '../inspection/inspect.ts';
 import { getPodUid } from './memory.ts';
 
@@ -36,9 +37,7 @@ const POD_SOURCES: readonly SourceKind<CollectedPod>[] = [
     risk: 'status-unreadable',
     rate: rateStatus,
     remove: ({ dataServer: _, ...pod }) => ({
-      ...pod,
-      server: null,
-      srvr: null,
+      ...removeServerStatus(pod),
       statusGap: { kind: 'unavailable', reason: REMOVED },
     }),
   },

@@ -4,24 +4,16 @@
  * it is evaluated again without it. No check therefore needs to declare its sources.
  */
 import { blocksStop, type StopCheck } from '../../model/stop-checks.ts';
-import type { RolloutRisk } from '../../problems/rollout-risks.ts';
 import type { CollectedEnsembleData } from '../inspection/collect/collection.ts';
-import type { Failure } from './failures.ts';
 import type { SidecarAnswer } from './sidecar-veto.ts';
 import { formatSources, type Source } from './sources.ts';
+import type { Failure, StandingObjection } from './state.ts';
 
 /** One inspection. Its failures are computed only if one of its sources is lost. */
 export interface Reading {
   readonly collection: CollectedEnsembleData;
   readonly sources: readonly Source[];
   readonly listFailures: (collection: CollectedEnsembleData) => readonly Failure[];
-}
-
-export interface StandingObjection extends Failure {
-  /** The titles of the lost sources, as a list in words. */
-  readonly sources: string;
-  /** A person can accept the failure's own risk, or all of these. */
-  readonly sourceRisks: readonly RolloutRisk[];
 }
 
 /** The sources of an earlier reading that have not been as complete since, and what only they showed. */

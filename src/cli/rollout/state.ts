@@ -4,6 +4,7 @@
  */
 
 import { UsageError } from '../../config/usage-error.ts';
+import { referToProcedure } from '../../problems/remedy.ts';
 import type { RolloutRisk } from '../../problems/rollout-risks.ts';
 import type { StopFacts } from '../../quorum/stop/stop-facts.ts';
 import { sanitizeLine } from '../../util/terminal.ts';
@@ -40,7 +41,6 @@ import {
   readRolloutRecord,
 } from './record.ts';
 import { listRejoinRisks, type RejoinRisk } from './rejoin-risks.ts';
-import type { StandingObjection } from './standing-objections.ts';
 
 interface PodStatus extends PodTraits {
   readonly uid: string;
@@ -76,6 +76,23 @@ interface Budget {
 export interface BudgetSnapshot {
   readonly objects: readonly DisruptionBudgetObject[];
   readonly ensemble: EnsemblePods;
+}
+
+export interface Failure {
+  /** The pod that may not stop. Null if the failure keeps the rollout from being complete. */
+  readonly pod: string | null;
+  /** Identifies the failure among those of the same pod, whatever its wording. */
+  readonly id: string;
+  /** A clause that describes the failure. */
+  readonly reason: string;
+  readonly risk: RolloutRisk | null;
+}
+
+export interface StandingObjection extends Failure {
+  /** The titles of the lost sources, as a list in words. */
+  readonly sources: string;
+  /** A person can accept the failure's own risk, or all of these. */
+  readonly sourceRisks: readonly RolloutRisk[];
 }
 
 export interface RolloutState {
@@ -211,7 +228,7 @@ export function buildRolloutState(
     causes: diagnosis.causes,
     rejoinRisks: listRejoinRisks(inspection),
     unreadKinds: inspection.collection.unreadKinds,
-    discardData: advice.discardData ?? 'move its data to a backup folder',
+    discardData: advice.discardData ?? referToProcedure(advice.recoveryGuide),
     advice: {
       withoutStatus: advice.rolloutWithoutStatus ?? null,
       uncheckedData: mayHoldData ? (advice.rolloutWithClientData ?? null) : null,

@@ -6,7 +6,7 @@ import { isAddress } from '../../model/names.ts';
 import type { Address } from '../../model/socket.ts';
 import { isOneShotScan, type TrackedConditionKey } from '../conditions.ts';
 import { isOnUnlistedNetwork } from '../connections/other-networks.ts';
-import { isConnectionSeenInTwoScans } from '../connections/peer-connections.ts';
+import { getSocketAge, isConnectionSeenInTwoScans } from '../connections/peer-connections.ts';
 import type { QuorumRuleInput } from '../connections/quorum-peers.ts';
 import {
   type AddressHistory,
@@ -25,12 +25,12 @@ import { getFreshServerStatus } from './server-faults.ts';
  * - `member-list`: its own list has the address.
  * - `replication`: its replica is configured to follow a primary at that address.
  */
-type AddressUse = { readonly address: Address } & (
+type AddressUse = { readonly address: Address; readonly sinceMs: number } & (
   | { readonly source: 'sockets'; readonly port: number }
   | { readonly source: 'member-list' | 'replication' }
 );
 
-export type OldAddress = AddressUse & { readonly sinceMs: number; readonly lastSeenMs: number };
+export type OldAddress = AddressUse & { readonly lastSeenMs: number };
 
 type OldAddressInput = QuorumRuleInput & {
   readonly quorumStatus: QuorumStatus;
@@ -56,7 +56,7 @@ export function updateOldAddresses(
   const current = [...listDialedAddresses(input), ...listStatedAddresses(input)].map(
     (use): OldAddress => ({
       ...use,
-      sinceMs: startTimes.get(toKey(use)) ?? nowMs,
+      sinceMs: startTimes.get(toKey(use)) ?? use.sinceMs,
       lastSeenMs: nowMs,
     }),
   );
@@ -104,7 +104,13 @@ function belongsToMember(
 function listDialedAddresses(input: OldAddressInput): AddressUse[] {
   const { sockets, members, addressHistory, history } = input;
   return sockets.links.flatMap((link) => {
-    const { direction, peer: address, port, state } = link;
+    const {
+      direction,
+      peer: address,
+      port,
+      state,
+      rows: [row],
+    } = link;
     if (direction === 'inbound' || address === null || belongsToMember(input, members, address))
       return [];
     // A working connection to an address that no member ever had probably reaches a member through a
@@ -112,9 +118,9 @@ function listDialedAddresses(input: OldAddressInput): AddressUse[] {
     const mayReachMember =
       findFormerAddressOwner(addressHistory, members, address) === null &&
       (state === 'up' || isOnUnlistedNetwork(input, link));
-    return mayReachMember || !isConnectionSeenInTwoScans(link, history)
-      ? []
-      : { source: 'sockets', address, port };
+    if (mayReachMember || row === undefined || !isConnectionSeenInTwoScans(link, history))
+      return [];
+    return { source: 'sockets', address, port, sinceMs: getSocketAge(history, row).sinceMs };
   });
 }
 
@@ -173,7 +179,9 @@ function listOldMemberAddresses(input: OldAddressInput): AddressUse[] {
     .filter(
       (hosts) => !hosts.some((one) => connected.has(one) || belongsToMember(input, pods, one)),
     )
-    .flatMap((hosts) => hosts.map((address) => ({ source: 'member-list', address })));
+    .flatMap((hosts) =>
+      hosts.map((address) => ({ source: 'member-list', address, sinceMs: observation.nowMs })),
+    );
 }
 
 function listOldPrimaryAddresses(input: OldAddressInput): AddressUse[] {
@@ -186,5 +194,5 @@ function listOldPrimaryAddresses(input: OldAddressInput): AddressUse[] {
   );
   return isStillNamed || belongsToMember(input, input.members, address)
     ? []
-    : [{ source: 'replication', address }];
+    : [{ source: 'replication', address, sinceMs: input.observation.nowMs }];
 }

@@ -14,8 +14,6 @@ import type { CauseAndRemedy, FindingWithoutSeverity } from './finding.ts';
 import { formatDnsResults } from './member-dns.ts';
 import { isTargetSuperseded } from './peer-facts.ts';
 
-const CODE = 'stale-peer-address';
-
 export function listStaleAddresses(evaluation: Evaluation): OldAddress[] {
   return evaluation.oldAddresses.filter(
     (old) => !isHarmless(old, evaluation) && isConfirmed(old, evaluation),
@@ -35,7 +33,10 @@ function isHarmless(old: OldAddress, evaluation: Evaluation): boolean {
  * DNS lookups have shown the member's new address.
  */
 function isConfirmed(old: OldAddress, { history, addressHistory, members }: Evaluation): boolean {
-  if (isOneShotScan(history) || old.lastSeenMs - old.sinceMs >= getRequiredDurationMs(CODE))
+  if (
+    isOneShotScan(history) ||
+    old.lastSeenMs - old.sinceMs >= getRequiredDurationMs('stale-peer-address')
+  )
     return true;
   const former = findFormerAddressOwner(addressHistory, members, old.address);
   const answer = former?.member.answer;
@@ -61,7 +62,7 @@ export function detectStaleAddresses(evaluation: Evaluation): FindingWithoutSeve
     source === 'sockets' ? [] : `server status: ${STATEMENTS[source]} ${address}`,
   );
   return {
-    code: CODE,
+    code: 'stale-peer-address',
     certainty: 'confirmed',
     summary: `This member is connected, or connecting, to addresses that no member has: ${formatNameList(labels)}.`,
     evidence: [
@@ -87,7 +88,7 @@ export function explainStaleAddresses(
   const repairs = [
     stale.some(({ source }) => source !== 'replication') && staleAddress,
     stale.some(({ source }) => source === 'replication') && staleAddress,
-    formatFindingRemedy(CODE, { NOTE: resolvesNames }),
+    formatFindingRemedy('stale-peer-address', { NOTE: resolvesNames }),
   ];
   const areOwnersKnown = stale.every(
     ({ address }) => findFormerAddressOwner(addressHistory, members, address) !== null,
