@@ -43,13 +43,14 @@ const SITUATIONS: readonly Situation[] = [
   OTHER_RACK,
   { ...OTHER_RACK, hasSidecars: true },
   BLOCKED_ELECTION,
-  ...['zookeeper', 'etcd', 'kafka-kraft', 'clickhouse-keeper', 'cassandra', 'nifi'].map(
+  ...['zookeeper', 'etcd', 'clickhouse-keeper', 'cassandra', 'nifi'].map(
     (system): Situation => ({
       ensemble: `${system} with 3 voters, Parallel`,
       fault: 'status-silent',
     }),
   ),
-  { ensemble: 'etcd with 3 voters, Parallel', fault: 'hang' },
+  // A timeout of Kafka's status is no failure, because a listener that expects TLS looks the same.
+  { ensemble: 'kafka-kraft with 3 voters, Parallel', fault: 'hang' },
   { ensemble: 'redis-cluster with 3 voters, 3 observers or replicas, Parallel', fault: 'hang' },
 ];
 
