@@ -189,6 +189,11 @@ const advice = z
         .describe(
           'Set this to true if the advice in staleAddress works only with a quorum. `diagnose` then leaves it out while there is none.',
         ),
+      stalePrimary: sentence
+        .optional()
+        .describe(
+          "Sentences that say how to repair a replica that still dials its primary's old address.",
+        ),
       recoveryGuide: sentence
         .optional()
         .describe(

@@ -39,6 +39,8 @@ export const redisCluster: Profile = {
     ...DEFAULT_TROUBLESHOOTING_HINTS,
     staleAddress:
       'Run redis-cli CLUSTER MEET ADDRESS PORT on this server with the new address and the client port of each node that has moved. A restart does not help, because Redis keeps the old addresses in nodes.conf.',
+    stalePrimary:
+      'Check that the master of this replica has your data, because the replica will copy it. Then run redis-cli CLUSTER REPLICATE MASTER-ID on this server, with the ID of that same master from CLUSTER NODES.',
     joinCluster: `If the other pods have a cluster, add this node with redis-cli --cluster add-node ADDRESS:PORT MEMBER:PORT, or with CLUSTER MEET. If it has lost its volume, first try to restore that volume, and otherwise follow Redis' guide to adding a replica (${GUIDES.redisAddReplica}). If no pod has ever had a cluster, run redis-cli --cluster create.`,
     givesUp: 'after cluster-node-timeout (15 s by default)',
     recoveryGuide: GUIDES.redisCluster,

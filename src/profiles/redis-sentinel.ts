@@ -33,7 +33,9 @@ export const redisSentinel: Profile = {
       'sentinel monitor in sentinel.conf; sentinels learn of each other through the master',
     ...DEFAULT_TROUBLESHOOTING_HINTS,
     staleAddress:
-      "To remove a sentinel's old address, run SENTINEL RESET MASTER-NAME on one sentinel at a time, 30 s apart, and only while the sentinels can reach the master. If a Redis replica still dials its master's old address, check that the master has your data, because the replica will copy it. Then run REPLICAOF ADDRESS PORT on the replica with the master's new address and port. To use DNS names instead of addresses, set resolve-hostnames and announce-hostnames to yes.",
+      "To remove a sentinel's old address, run SENTINEL RESET MASTER-NAME on one sentinel at a time, 30 s apart, and only while the sentinels can reach the master. To use DNS names instead of addresses, set resolve-hostnames and announce-hostnames to yes.",
+    stalePrimary:
+      "Check that the current master has your data, because the replica will copy it. Then run REPLICAOF ADDRESS PORT on this pod's Redis server, with the master's new address and port.",
     recoveryGuide: GUIDES.redisSentinel,
     withoutQuorum: 'No sentinel can start a failover; the Redis servers keep running.',
     rejectedLogin: `${ACCEPT_NEW_PASSWORD} Each sentinel also needs \`SENTINEL SET MASTER-NAME auth-pass NEW\` and, if the sentinels have that password too, \`SENTINEL CONFIG SET sentinel-pass NEW\`. If Sentinel and Redis have different passwords, create one ACL user on both, and use that login.`,

@@ -99,6 +99,11 @@ const TESTED_STEPS: readonly TestedStep[] = [
     runBy: { [REDIS_REPAIRS]: 'await monitor(other, kept.pod.address)' },
   },
   {
+    step: /^CLUSTER REPLICATE/,
+    printedIn: ['src/profiles/redis-cluster.ts'],
+    runBy: { 'test/lab/scenarios/redis-moved-pods.long.test.ts': "{ 'MASTER-ID': id }" },
+  },
+  {
     step: /SENTINEL RESET/,
     printedIn: ['src/profiles/redis-sentinel.ts', 'runbook: former-voters'],
     runBy: { 'test/lab/accuracy/outages/redis-roles.ts': "'SENTINEL RESET lab'" },
@@ -133,6 +138,7 @@ const SOURCES = [
   'src/report',
   'src/cli/inspection',
   'src/cli/rollout/refusal-remedies.ts',
+  'src/cli/rollout/state.ts',
   'deploy/generate/prometheus',
 ];
 

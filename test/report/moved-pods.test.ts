@@ -145,7 +145,7 @@ test("a replica that dials its master's old address names that cause first", () 
   const { findings } = startMember()(70, replicate(follow(OLD[0]))).at(-1) ?? assert.fail();
   assert.match(
     formatPrimaryFinding(findings) ?? '',
-    /^stale-peer-address: .*10\.96\.1\.1.*Remedy: [^.]*CLUSTER REPLICATE/,
+    /^stale-peer-address: .*10\.96\.1\.1.*Remedy: Check that the master.*CLUSTER REPLICATE/,
   );
 });
 

@@ -84,10 +84,10 @@ export function explainStaleAddresses(
   stale: readonly OldAddress[],
   { settings, addressHistory, members }: Evaluation,
 ): CauseAndRemedy {
-  const { resolvesNames, staleAddress } = settings.profile.advice;
+  const { resolvesNames, staleAddress, stalePrimary } = settings.profile.advice;
   const repairs = [
     stale.some(({ source }) => source !== 'replication') && staleAddress,
-    stale.some(({ source }) => source === 'replication') && staleAddress,
+    stale.some(({ source }) => source === 'replication') && stalePrimary,
     formatFindingRemedy('stale-peer-address', { NOTE: resolvesNames }),
   ];
   const areOwnersKnown = stale.every(
@@ -95,6 +95,6 @@ export function explainStaleAddresses(
   );
   return {
     cause: `The peer's pod was replaced and got another address, and this server still uses the one it resolved before${areOwnersKnown ? '' : "; or quorum-probe's list of members is out of date"}.`,
-    remedy: [...new Set(repairs)].filter(Boolean).join(' '),
+    remedy: repairs.filter(Boolean).join(' '),
   };
 }
