@@ -50,6 +50,7 @@ jobs:
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: git show c5311477:deploy/prometheus/rules.yaml >"$RUNNER_TEMP/0.6.0.yaml"
       - run: .ci/run node --import tsx test/deploy/paging/compare.ts --details "$RUNNER_TEMP/0.6.0.yaml"
+      - run: .ci/run node --import tsx test/deploy/paging/compare-writers.ts
   kind:
     runs-on: ubuntu-latest
     timeout-minutes: 180

@@ -55,7 +55,7 @@ export const CAUSE_REMEDIES = {
   'shared-volume':
     "Back up the shared volume. Then revert the change that replaced the pods' own volumes, or give each pod one with `volumeClaimTemplates` and copy the data into it before the pod starts. Do not edit, move or delete files on the shared volume, because that affects every member.",
   'dns-unavailable':
-    'Check CoreDNS (`kubectl -n kube-system get pods -l k8s-app=kube-dns`), and that egress rules allow port 53 over UDP and TCP. Restart no member meanwhile, because it would resolve nothing either.',
+    'Check CoreDNS (`kubectl -n kube-system get pods -l k8s-app=kube-dns`), and that egress rules allow port 53, or 5353 on OpenShift, over UDP and TCP. Restart no member meanwhile, because it would resolve nothing either.',
   'start-failed':
     "Check the quoted command in the container's script, and the program, file or variable that it needs.",
   'unrecognized-error':
@@ -70,7 +70,9 @@ export const CAUSE_REMEDIES = {
     "Correct the command, security context, Secret or ConfigMap that the container's error message names.",
   'init-container-failed': FIX_LOGGED_ERROR,
   'liveness-probe-failed':
-    'Use a liveness probe that works without a quorum, and a `startupProbe` that allows for the slowest start.',
+    'Correct or remove the probe that fails, and replace the pods. A liveness probe must reach a port or command that exists, and must pass without a quorum. A `startupProbe` must allow for the slowest start.',
+  'restart-loop':
+    'Read the end of the previous run with `kubectl logs POD -c CONTAINER --previous`, and the events with `kubectl describe pod POD`.',
   'pod-creation-failed':
     'Change the pod template, or the quota or policy that the `FailedCreate` event names. If a call to a webhook failed, restore the pods of that webhook. The StatefulSet controller retries automatically.',
   'pod-unschedulable':

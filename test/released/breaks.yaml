@@ -831,3 +831,81 @@
   do: Use `--ask server` with a login.
   gone: []
   after: 0.8.0
+- what: "A Redis Cluster that has lost a shard stays unready if its crashed master has returned with another address, or if the missing pod holds no master."
+  wasWrong: "Every node was ready while the cluster rejected all writes."
+  why: "A pod that the server does not list can be the master that has returned."
+  do: "Use `--ask server,peers`, so that the node without data stays unready too."
+  gone: []
+  after: 0.9.0
+- what: "A stop needs a recent answer from DNS, which `/stop-allowed` lists as the check `dns`. If all lookups fail repeatedly, the sidecar reports `quorum-at-risk` or `members-unresolved` without the delay of two minutes."
+  wasWrong: "A stop was called safe although the restarted member could not rejoin."
+  why: "The delay is meant for the missing name of a replaced pod."
+  do: "If a script of your own requests `/stop-allowed`, allow six seconds for the answer."
+  gone: []
+  after: 0.9.0
+- what: "`stale-peer-address` is also reported if the server redials an old address, has one in its own member list, or replicates from one. It then comes before `server-not-serving`, as `former-voters` now does."
+  wasWrong: "The sidecar blamed a firewall after all pods of a Redis Cluster had moved."
+  why: "The symptom was timed for each socket."
+  do: "Follow the finding's remedy, which starts with the system's own repair."
+  gone: []
+  after: 0.9.0
+- what: "The last member list of a stopped server causes neither `configured-voters-differ`, nor `member-list-mismatch` for an address."
+  wasWrong: "A crashed Redis node's sidecar reported a mismatch as soon as another pod had moved."
+  why: "Only a running server learns of new addresses."
+  do: "Remove any silence that you added for these findings."
+  gone: []
+  after: 0.9.0
+- what: "`rollout` keeps waiting for a failure that it has seen, even if the source that showed it can no longer be read."
+  wasWrong: "It saw a dead Cassandra node, lost the status, and evicted a member."
+  why: "A source that cannot be read has not withdrawn anything."
+  do: "Restore the access, or accept the risk that the message names."
+  gone: []
+  after: 0.9.0
+- what: "`diagnose` exits with 1 while a server keeps restarting, even if all members are in the quorum at that moment."
+  wasWrong: "A liveness probe killed every server once a minute, and `diagnose` called the ensemble healthy between two kills."
+  why: "Members that worked at that moment were skipped."
+  do: "Expect `liveness-probe-failed`, `oom-killed`, a logged error or the new code `restart-loop`."
+  gone: []
+  after: 0.9.0
+- what: "`diagnose` and `rollout` test DNS with a peer's name, and no longer take a policy that allows OpenShift's port 5353 for closed."
+  wasWrong: "With musl and `ndots: 2`, the fixed test name did not resolve although DNS worked, so `rollout` refused a healthy ensemble."
+  why: "The members do not use that name."
+  do: "Remove `--accept-risk policy-blocks-peers` if you added it for this reason."
+  gone: []
+  after: 0.9.0
+- what: "`QuorumTwoLeaders` no longer counts a writer that was unreachable or restarted between its two samples."
+  wasWrong: A Redis master that returned after a reboot under the same `instance`, and was demoted within seconds, paged as a split brain.
+  why: Two samples prove no overlap if the member was away between them.
+  do: Apply the new rules. If you have copied the keep list, add `process_start_time_seconds` to it.
+  gone: []
+  after: 0.9.0
+- what: "`QuorumLeaderFlapping` also fires if a majority of the members have each left the quorum four times in 15 minutes, including in systems whose leader the sidecar cannot identify."
+  wasWrong: A crash loop raised no alert if the same member won each election between two scrapes.
+  why: The sidecar now counts the losses in `quorum_probe_quorum_losses_total`.
+  do: Upgrade the sidecars and apply the new rules. If you have copied the keep list, add that counter to it.
+  gone: []
+  after: 0.9.0
+- what: "`quorum_probe_quorum_lost` and `quorum_probe_writes_failing` also become 1 if two or more interruptions fill more than half of three minutes. For the first gauge, that includes the time for which the server is stopped."
+  wasWrong: Servers that kept crashing and regaining their quorum paged minutes late or never, although most writes failed.
+  why: A stopped server did not count toward the sidecar's timer, and two failures never added up.
+  do: If your own alert reads `quorum_probe_quorum_lost` of a single member, expect it to fire for that member's crash loop.
+  gone: []
+  after: 0.9.0
+- what: "`diagnose`, `explain` and the runbook link to a system's own procedure instead of printing an untested step that discards data or forces an election."
+  wasWrong: Followed literally, those steps lost acknowledged writes on Kafka, Elasticsearch, Cassandra and Redis Cluster.
+  why: Each system has its own rules for recovery.
+  do: Replace any copy of these steps in your own runbooks. If you have exported a built-in profile with 0.9.0, export it again.
+  gone: []
+  after: 0.9.0
+- what: Without a quorum, `diagnose` advises a new volume, or the deletion of a pod that has run without one, only if the profile has `advice.discardData`.
+  wasWrong: An empty member cannot replace a lost voter in every system. Elasticsearch elected no master.
+  why: Among the built-in profiles, only ZooKeeper has that key.
+  do: Set `advice.discardData` in a custom profile if an empty member can rejoin without a quorum.
+  gone: []
+  after: 0.9.0
+- what: A commit log error that Cassandra has tolerated is the warning `commit-log-error-ignored` instead of `corrupt-commit-log`, so `diagnose --log` exits with 2 instead of 1.
+  wasWrong: A node that had started successfully got the advice to move a segment.
+  why: Cassandra logs the same exception if it continues the replay.
+  do: If a script looks for `corrupt-commit-log`, add the new code.
+  gone: []
+  after: 0.9.0

@@ -35,6 +35,7 @@ export const GENERATED_BLOCKS: readonly GeneratedBlock[] = [
   { page: 'CHANGELOG.md', name: 'upgrading-from-0.6.0', text: renderUpgradeNotes('0.6.0') },
   { page: 'CHANGELOG.md', name: 'upgrading-from-0.7.0', text: renderUpgradeNotes('0.7.0') },
   { page: 'CHANGELOG.md', name: 'upgrading-from-0.8.0', text: renderUpgradeNotes('0.8.0') },
+  { page: 'CHANGELOG.md', name: 'upgrading-from-0.9.0', text: renderUpgradeNotes('0.9.0') },
   { page: 'README.md', name: 'statefulset', text: renderStatefulSetFields() },
   { page: 'deploy/README.md', name: 'page-route', text: renderPageRoute() },
   { page: 'deploy/LOG-CODES.md', name: 'log-codes', text: renderLogCodes() },

@@ -1,5 +1,6 @@
 /** Explains why a server that works at this moment keeps restarting. */
 import type { Profile } from '../../../../model/profile.ts';
+import { formatRemedy } from '../../../../problems/cause-remedies.ts';
 import { quoteShellArgument } from '../../../../util/pure/shell.ts';
 import type { RestartLoop } from '../containers.ts';
 import type { EvaluatedMember } from '../evaluate-member.ts';
@@ -49,7 +50,6 @@ function explainExitCode(
 ): MemberFailureExplanation {
   const summary = `Container ${container.name} last exited with code ${exit.code}.`;
   const mayBeProbe = container.runs?.hasProbe !== false;
-  const pod = quoteShellArgument(name);
   // The kubelet sends SIGTERM to a container of a pod that stays only if a probe or a hook has failed.
   if (exit.code === SIGTERM_EXIT_CODE && mayBeProbe) {
     return {
@@ -59,7 +59,7 @@ function explainExitCode(
       title:
         'the server keeps restarting after SIGTERM (exit code 143), probably because a liveness or startup probe fails',
       summary: `${summary} That code means SIGTERM, which the kubelet sends after a failed probe.`,
-      remedy: `Compare the probes and the events in kubectl describe pod ${pod}. ${PROBE_KILL.remedy} ${REVERT_ADVICE}`,
+      remedy: `Compare the probes and the events in kubectl describe pod ${quoteShellArgument(name)}. ${PROBE_KILL.remedy} ${REVERT_ADVICE}`,
       evidence: [],
     };
   }
@@ -71,7 +71,7 @@ function explainExitCode(
     cause: mayBeProbe
       ? 'The server exits by itself, or the kubelet stops it because a liveness or startup probe fails.'
       : 'The server exits by itself, or another process kills it. The container has no liveness or startup probe.',
-    remedy: `Read the end of the previous run with kubectl logs ${pod} -c ${quoteShellArgument(container.name)} --previous, and the events with kubectl describe pod ${pod}. ${REVERT_ADVICE}`,
+    remedy: `${formatRemedy('restart-loop', { POD: quoteShellArgument(name), CONTAINER: quoteShellArgument(container.name) })} ${REVERT_ADVICE}`,
     evidence: exitLog?.unrecognized ?? exitLog?.match?.lines ?? exitLog?.tail ?? [],
   };
 }
