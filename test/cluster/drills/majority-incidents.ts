@@ -20,6 +20,7 @@ import { type Deployment, TARGET } from '../acceptance/deployment.ts';
 import { PASSWORD } from '../acceptance/servers.ts';
 import { type Drill, findVolumeFolder, type Incident, runRedisCli } from './incidents.ts';
 import type { ProseStep } from './responder.ts';
+import { logWriteGaps } from './write-gaps.ts';
 
 const USE_ON_DELETE = `kubectl patch ${TARGET} -p '{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}'`;
 
@@ -141,9 +142,9 @@ async function fillHeap({ servers }: Deployment, isOver: () => boolean): Promise
 
 /**
  * The heaps are full within seconds, but the restarted servers keep regaining their quorum. The sidecars page once
- * the kubelet's back-off has made these failures add up to 100 s within five minutes.
+ * the interruptions fill more than half of three minutes, and the drill's shortened timers add less than 30 s.
  */
-const CRASH_LOOP_PAGE_MS = 420_000;
+const CRASH_LOOP_PAGE_MS = 210_000;
 
 const HEAP_TOO_SMALL: Incident = {
   title: 'the data outgrows the heap',
@@ -152,7 +153,8 @@ const HEAP_TOO_SMALL: Incident = {
   async inject(deployment) {
     let isRaised = false;
     const endMs = performance.now() + CRASH_LOOP_PAGE_MS + 60_000;
-    const filling = fillHeap(deployment, () => isRaised || performance.now() > endMs);
+    const isOver = () => isRaised || performance.now() > endMs;
+    const filling = Promise.all([fillHeap(deployment, isOver), logWriteGaps(deployment, isOver)]);
     const raiseHeap: ProseStep = {
       says: /raise the heap size \(-Xmx\)/,
       async act() {
