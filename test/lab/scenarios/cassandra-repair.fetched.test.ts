@@ -55,7 +55,7 @@ async function apply(member: Member, ...statements: readonly string[]): Promise<
 test('the remedy for corrupt commit logs loses no write that a replica can still read', {
   skip,
 }, async (t) => {
-  const cassandra = await fetchCassandra();
+  const cassandra = await fetchCassandra(['commitlog_segment_size: 1MiB']);
   let jvmOptions: readonly string[] = [];
   const ensemble = await createEnsemble({
     ...cassandra,
@@ -78,8 +78,12 @@ test('the remedy for corrupt commit logs loses no write that a replica can still
     first,
     `CREATE KEYSPACE IF NOT EXISTS k ${THREE_REPLICAS}`,
     'CREATE TABLE IF NOT EXISTS k.rows (name text PRIMARY KEY)',
+    'CREATE TABLE IF NOT EXISTS k.filler (id int PRIMARY KEY, value text)',
   );
   await apply(first, ...ROWS.map((row) => `INSERT INTO k.rows (name) VALUES ('${row}')`));
+  // Cassandra tolerates errors in its newest segment, so these writes start another one.
+  const filler = `INSERT INTO k.filler (id, value) VALUES (1, '${'x'.repeat(100_000)}')`;
+  await apply(first, ...Array.from({ length: 12 }, () => filler));
   await stopAll();
   for (const member of members) await damageRow(member, `row-${10 + member.pod.index}-written`);
 

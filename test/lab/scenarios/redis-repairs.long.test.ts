@@ -91,7 +91,7 @@ function waitForSlots(member: Member): Promise<void> {
     'the node knows all slots and replicas',
     async () =>
       (await send(member, 'CLUSTER INFO')).includes('cluster_state:ok') &&
-      (await send(member, 'CLUSTER NODES')).match(/slave /g)?.length === SHARD_COUNT,
+      (await send(member, 'CLUSTER NODES')).match(/slave/g)?.length === SHARD_COUNT,
   );
 }
 
@@ -273,7 +273,9 @@ test('--cluster fix closes an open slot and keeps its keys', { skip }, async (t)
   assert.match(formatRemedy('slot-migration-open'), /--cluster fix/);
   const fix = ['redis-cli', '--cluster', 'fix', `${source.pod.address}:6379`];
   assert.notEqual(await runInPod(source, fix, 60), null);
-  assert.equal(await send(target, `EXISTS ${KEYS.join(' ')}`), String(KEYS.length));
+  const count = await runInPod(source, ['redis-cli', '-c', 'EXISTS', ...KEYS], 30);
+  assert.equal(Number(count), KEYS.length);
+  assert.doesNotMatch(await send(source, 'CLUSTER NODES'), /->-/);
 });
 
 test('REPLICAOF, SENTINEL REMOVE and SENTINEL MONITOR join separate masters', {
