@@ -19,9 +19,13 @@ const SPEEDUP = 30;
 
 /**
  * Starts Prometheus in the fabric with the project's rules and shortened `for` durations. It labels
- * the agents as the PodMonitor would, and stops when the fabric is removed.
+ * the agents as the PodMonitor would, and stops when the fabric is removed. It stores no sample of the
+ * `droppedMetrics`.
  */
-export function startPrometheus({ namespace, nodeAddress, pods }: Fabric): Promise<Prometheus> {
+export function startPrometheus(
+  { namespace, nodeAddress, pods }: Fabric,
+  droppedMetrics: readonly string[] = [],
+): Promise<Prometheus> {
   const folder = join(getWorkspace().directory, `prometheus-${namespace}`);
   mkdirSync(folder);
   const listen = `${nodeAddress}:${PORT}`;
@@ -36,6 +40,11 @@ export function startPrometheus({ namespace, nodeAddress, pods }: Fabric): Promi
           static_configs: pods.map(({ name, address }) => ({
             targets: [`${address}:${AGENT_PORT}`],
             labels: { ...ENSEMBLE_LABELS, pod: name },
+          })),
+          metric_relabel_configs: droppedMetrics.map((regex) => ({
+            source_labels: ['__name__'],
+            regex,
+            action: 'drop',
           })),
         },
         // Prometheus' own metrics show whether any rule failed to evaluate.
