@@ -112,14 +112,15 @@ export function createDnsPoller({ lookup, isPodMissing, clock, onFailure }: DnsP
     },
     /**
      * Resolves when DNS answers for one of these names, or when all their lookups have failed. A name is
-     * left out if its lookup has failed moments ago.
+     * left out if it was looked up moments ago, so that frequent calls cause no flood of queries.
      */
     async awaitAnswer(names: readonly string[], waiting: boolean): Promise<void> {
-      const isDue = (name: string): boolean => {
-        const previous = received.get(name);
-        return previous?.kind !== 'failed' || clock() - previous.atMs >= URGENT_INTERVAL_MS;
-      };
-      const lookups = names.filter(isDue).map((name) => refreshName(name, waiting));
+      const isRecent = (atMs = Number.NEGATIVE_INFINITY): boolean =>
+        clock() - atMs < URGENT_INTERVAL_MS;
+      if (names.some((name) => isRecent(answeredAtMs.get(name)))) return;
+      const lookups = names
+        .filter((name) => !isRecent(received.get(name)?.atMs))
+        .map((name) => refreshName(name, waiting));
       await new Promise((resolve) => {
         for (const lookup of lookups) void lookup.then((isAnswered) => isAnswered && resolve(null));
         void Promise.all(lookups).then(resolve);

@@ -31,7 +31,7 @@ const WORKING: Dns = () => ({});
 const REJECTING: Dns = () => ({ code: 'EAI_AGAIN' });
 const DROPPING: Dns = () => ({ code: 'EAI_AGAIN', afterMs: 10_000 });
 
-function startMember(peerNames = PEER_NAMES) {
+function startMember({ peerNames = PEER_NAMES, portTestMs = 0 } = {}) {
   let nowMs = 0;
   let dns = WORKING;
   let timers: { readonly atMs: number; readonly work: () => void }[] = [];
@@ -59,7 +59,14 @@ function startMember(peerNames = PEER_NAMES) {
     queries: { server: false, peers: false },
     profile: zookeeper,
     hasMembersFile: true,
-    electionCheck: null,
+    electionCheck:
+      portTestMs === 0
+        ? null
+        : {
+            refresh: () => new Promise((resolve) => schedule(resolve, portTestMs)),
+            readResults: () => new Map(peerNames.map((name) => [name, true])),
+            canTestMesh: () => true,
+          },
     dnsCheck: createDnsCheck({
       ...poller,
       clock,
@@ -181,6 +188,15 @@ for (const [situation, createDns] of HARMLESS) {
   });
 }
 
+test('an answer of DNS does not expire while a dry run waits for its other tests', async () => {
+  for (let ageSeconds = 0; ageSeconds <= 6; ageSeconds += 1) {
+    const member = startMember({ portTestMs: 4_000 });
+    // The second regular lookup is in the 31st second.
+    await member.run(31 + ageSeconds, WORKING);
+    assert.equal(getDnsCheck(await member.askStop()), 'passed', `after ${ageSeconds} s`);
+  }
+});
+
 test('one round of failed lookups is no finding', async () => {
   const member = startMember();
   await member.run(10, WORKING);
@@ -189,7 +205,7 @@ test('one round of failed lookups is no finding', async () => {
 });
 
 test('members that are listed by their addresses need no DNS for a stop', async () => {
-  const member = startMember([]);
+  const member = startMember({ peerNames: [] });
   await member.run(10, WORKING);
   await member.run(0, REJECTING);
   const answer = await member.askStop();

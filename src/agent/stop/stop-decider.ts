@@ -162,8 +162,10 @@ export function createStopDecider(dependencies: StopDeciderDependencies): StopDe
             dependencies.refreshLeaderPort?.(),
           ]
         : [];
-    const tests =
-      dnsCheck?.readResult() === 'unknown' ? [...portTests, dnsCheck.refresh()] : portTests;
+    // A dry run decides only once more, so an answer of DNS must not expire during its other tests.
+    const dns = dnsCheck?.readResult();
+    const needsLookup = dns === 'unknown' || (dns === 'passed' && rounds === null);
+    const tests = needsLookup ? [...portTests, dnsCheck?.refresh()] : portTests;
     return tests.length === 0 ? decision : { ...decision, tests: Promise.all(tests) };
   };
 }
