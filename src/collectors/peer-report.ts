@@ -137,6 +137,7 @@ function readSharedQuorumValues(
     dataServer: readDataServer(getField(report, 'quorum', 'dataServer')),
     watchedPrimaries: primaries.isWhole ? primaries.entries : null,
     writeFaults: writeFaults.isWhole ? writeFaults.entries : null,
+    writesBlockedBy: readEnum(getField(report, 'quorum', 'writesBlockedBy'), OUTAGE_REASONS),
     dataReading: position === null || entries === null ? null : { position, entries },
     fault: readFault(report),
     atRisk: getField(report, 'quorum', 'atRisk') === true ? true : null,

@@ -304,6 +304,8 @@ export const memberReportSchema = z.strictObject({
   watchedPrimaries: z.array(watchedPrimarySchema).optional(),
   /** The peer's faults that make writes fail if all members have them. */
   writeFaults: z.array(z.enum(OUTAGE_REASONS)).optional(),
+  /** Why the peer knows that writes fail despite a quorum. Earlier releases do not send it to their peers. */
+  writesBlockedBy: z.enum(OUTAGE_REASONS).optional(),
   /** The member list of the peer's server. Present if it leads, and only a leader reports the list. */
   serverMembers: z
     .array(z.strictObject({ hosts: z.array(printableTextSchema), voter: z.boolean() }))

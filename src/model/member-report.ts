@@ -26,6 +26,7 @@ export const SHARED_QUORUM_FIELDS = [
   'writeFaults',
   'primaryOf',
   'votersStated',
+  'writesBlockedBy',
 ] as const;
 
 type FieldName = (typeof SHARED_QUORUM_FIELDS)[number];

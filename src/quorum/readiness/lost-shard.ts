@@ -8,7 +8,7 @@ import { isStoppedByLostShard } from '../../model/server-status.ts';
 import type { QuorumRuleInput } from '../connections/quorum-peers.ts';
 import { getPeerReport } from '../local/peer-report.ts';
 import { getFreshServerStatus } from '../local/server-faults.ts';
-import { computeMajorityThreshold, type Member } from '../members/resolve-members.ts';
+import type { Member } from '../members/resolve-members.ts';
 
 /** Returns undefined if the cluster is not known to have lost a shard. `pods` are the configured members. */
 export function doesLostShardNeedPod(
@@ -39,13 +39,15 @@ function lacksPodOfPrimary(listed: readonly Member[], pods: readonly Member[]): 
 
 /**
  * A server that has returned without its data cannot tell a stopped cluster from a first start. A peer
- * that reaches a majority can, and it would be ready if the cluster needed a missing pod.
+ * that reports the lost shard can, and it would be ready if the cluster needed a missing pod.
  */
 function isAnyPeerStopped({ observation }: QuorumRuleInput, pods: readonly Member[]): boolean {
   return pods.some(({ name }) => {
     const report = getPeerReport(observation, name);
-    if (report?.fault !== 'not-serving' || report.ready !== false) return false;
-    const { size, votes } = report.quorum;
-    return size !== null && size > 1 && (votes ?? 0) >= computeMajorityThreshold(size);
+    return (
+      report?.writesBlockedBy === 'shard-unavailable' &&
+      report.fault === 'not-serving' &&
+      report.ready === false
+    );
   });
 }

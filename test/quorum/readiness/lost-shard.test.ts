@@ -68,11 +68,16 @@ function loseShard(outage: Outage) {
     row(`${LOCAL}:16379`, `${getAddress(1)}:40000`),
     row(`${LOCAL}:40000`, `${getAddress(1)}:16379`),
   ];
+  // The server of db-1 is in the same state, so db-0 does not count its vote during the outage.
+  const reportsOfPeers = new Map<string, PeerResponse>();
   const scan = (atMs: number, status: ServerStatus) =>
     scans.scan(atMs, sockets, {
       names: lookUpNames(status.state === 'serving' ? { missing: outage.missing } : outage, atMs),
       podAddresses: [LOCAL],
-      asked: { server: { status, atMs, consecutive: 3, stalledMs: 0 } },
+      asked: {
+        ...peers([], new Map(reportsOfPeers)),
+        server: { status, atMs, consecutive: 3, stalledMs: 0 },
+      },
     });
   if (!outage.isSidecarNew) {
     const serving = createServerStatus('serving', { members });
@@ -80,7 +85,11 @@ function loseShard(outage: Outage) {
     assert.equal(scan(60_000, serving).readiness.by, 'server');
   }
   const failed = createServerStatus('not-serving', { members, refusal: 'shard-unavailable' });
-  for (let atMs = 61_000; atMs < 90_000; atMs += 1_000) scan(atMs, failed);
+  for (let atMs = 61_000; atMs < 90_000; atMs += 1_000) {
+    const member = { name: 'db-1', addresses: [getAddress(1)] };
+    const report = { ...toMemberReport(scan(atMs, failed)), member };
+    reportsOfPeers.set(getName(1), { kind: 'answered', rttMs: 1, report });
+  }
   return scan(90_000, failed);
 }
 
