@@ -161,8 +161,10 @@ test("a sentinel's replica has a stale address only if the sentinel names no wor
     ];
     const failover = { activity: null, ports: [6379], primaries };
     const status = createServerStatus('serving', { replication: follow(OLD[0]), failover });
-    return startMember(redisSentinel)(70, () => ({ rows: connect(PEERS, 26379), status }));
+    return startMember(redisSentinel)(400, () => ({ rows: connect(PEERS, 26379), status }));
   };
-  assert.match(getFinding(run(PEERS[0]).at(-1) ?? assert.fail(), CODE).remedy, /REPLICAOF/);
+  const last = run(PEERS[0]).at(-1) ?? assert.fail();
+  assert.equal(getFinding(last, 'replication-broken').severity, 'warning');
+  assert.match(formatPrimaryFinding(last.findings) ?? '', /^stale-peer-address: .*REPLICAOF/);
   assert.ok(!run(OLD[0]).some(isReported));
 });

@@ -19,6 +19,7 @@ import {
 } from './finding.ts';
 import { describeOtherPorts } from './other-ports.ts';
 import { detectRejectedConnections, detectRejectedWork } from './refusals.ts';
+import { listReplicaAddressCauses } from './stale-addresses.ts';
 
 /** Detects problems that the local server reports about itself. */
 export const SERVER_STATUS_DETECTORS: readonly ProblemDetector[] = [
@@ -78,11 +79,8 @@ function detectUnresponsiveServer(evaluation: Evaluation): FindingWithoutSeverit
  * fault. If the connections show a lost quorum too, the server's reason is appended to that finding
  * instead.
  */
-function detectServerNotServing({
-  observation,
-  quorumStatus,
-  oldAddresses,
-}: Evaluation): FindingWithoutSeverity | null {
+function detectServerNotServing(evaluation: Evaluation): FindingWithoutSeverity | null {
+  const { observation, quorumStatus } = evaluation;
   const status = getFreshServerStatus(observation)?.status;
   if (
     quorumStatus.fault !== 'not-serving' ||
@@ -90,7 +88,6 @@ function detectServerNotServing({
     quorumStatus.inQuorumByLinks.kind === 'out'
   )
     return null;
-  const followsOldAddress = oldAddresses.some(({ source }) => source === 'replication');
   return {
     code: 'server-not-serving',
     certainty: 'confirmed',
@@ -99,7 +96,7 @@ function detectServerNotServing({
     cause:
       "The server's own status shows a problem that its connections do not. It may still be starting, electing a leader or catching up, or it may be sealed or belong to another cluster.",
     remedy: formatFindingRemedy('server-not-serving'),
-    explainedBy: ['former-voters', ...(followsOldAddress ? (['stale-peer-address'] as const) : [])],
+    explainedBy: ['former-voters', ...listReplicaAddressCauses(evaluation)],
   };
 }
 

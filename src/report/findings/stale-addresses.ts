@@ -1,5 +1,6 @@
 /** Detects that the server still uses the address that a member had before its pod was replaced. */
 import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
+import type { FindingCode } from '../../problems/findings.ts';
 import { isOneShotScan } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import type { OldAddress } from '../../quorum/local/old-addresses.ts';
@@ -42,6 +43,11 @@ function isConfirmed(old: OldAddress, { history, addressHistory, members }: Eval
   const answer = former?.member.answer;
   if (old.source !== 'sockets' || former === null || answer?.kind !== 'published') return false;
   return Math.min(answer.atMs, old.lastSeenMs) >= former.leftMs + DNS_RECHECK_DELAY_MS;
+}
+
+/** Returns the code that explains why the local replica has not synced, if it dials an old address. */
+export function listReplicaAddressCauses({ oldAddresses }: Evaluation): FindingCode[] {
+  return oldAddresses.some(({ source }) => source === 'replication') ? ['stale-peer-address'] : [];
 }
 
 export function detectStaleAddresses(evaluation: Evaluation): FindingWithoutSeverity | null {

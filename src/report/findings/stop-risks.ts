@@ -11,6 +11,7 @@ import { getFreshServerStatus } from '../../quorum/local/server-faults.ts';
 import { formatNameList } from '../../util/pure/lists.ts';
 import { formatPeer } from '../format.ts';
 import type { FindingWithoutSeverity } from './finding.ts';
+import { listReplicaAddressCauses } from './stale-addresses.ts';
 
 export function listDataServerConditions(evaluation: Evaluation): TrackedConditionKey[] {
   const hasDataServer = evaluation.observation.asked.server?.status.replication !== undefined;
@@ -25,13 +26,16 @@ export function detectStopRisks(evaluation: Evaluation): FindingWithoutSeverity[
   const status = getFreshServerStatus(evaluation.observation)?.status;
   if (status === undefined) return [];
   return [
-    findBrokenReplication(status) ?? findStoppedDataServer(status, evaluation),
+    findBrokenReplication(status, evaluation) ?? findStoppedDataServer(status, evaluation),
     findDownMembers(status, evaluation) ?? findUnsafeStop(status),
     findIncompleteStatus(status, evaluation),
   ].filter((finding) => finding !== null);
 }
 
-function findBrokenReplication({ replication }: ServerStatus): FindingWithoutSeverity | null {
+function findBrokenReplication(
+  { replication }: ServerStatus,
+  evaluation: Evaluation,
+): FindingWithoutSeverity | null {
   if (replication?.problem == null || replication.role === 'unknown') return null;
   return {
     code: 'replication-broken',
@@ -41,6 +45,7 @@ function findBrokenReplication({ replication }: ServerStatus): FindingWithoutSev
     cause:
       'A replica is still copying the data, cannot reach its primary, follows a former primary, or has a wrong replication password.',
     remedy: formatFindingRemedy('replication-broken'),
+    explainedBy: listReplicaAddressCauses(evaluation),
   };
 }
 
