@@ -111,4 +111,5 @@ jobs:
           version: v0.32.0
           kubectl_version: v1.36.1
           install_only: true
+      - run: sudo apt-get update -q && sudo apt-get install -q -y --no-install-recommends prometheus
       - run: npm run test:cluster -- --quick --provider=kind

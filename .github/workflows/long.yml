@@ -73,6 +73,7 @@ jobs:
           version: v0.32.0
           kubectl_version: v1.36.1
           install_only: true
+      - run: sudo apt-get update -q && sudo apt-get install -q -y --no-install-recommends prometheus
       - run: npm run test:cluster -- --provider=kind --shard=${{ matrix.shard }}
   # These files need the test node, and so cgroup v1, which GitHub's runners lack. Register a runner on the host that
   # test/cluster/README.md describes. Without one, the job fails after a day in the queue.

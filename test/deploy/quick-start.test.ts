@@ -4,7 +4,11 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import test from 'node:test';
 import { readPackageVersion } from '../../src/util/version.ts';
-import { readCodeBlocks, readPastedStatefulSet } from '../cluster/harness/manual.ts';
+import {
+  readAlertRuleFile,
+  readCodeBlocks,
+  readPastedStatefulSet,
+} from '../cluster/harness/manual.ts';
 import { buildProgram } from '../support/built-program.ts';
 import { skipWithout, toolPath } from '../support/tools.ts';
 import { getContainer, getStatefulSet, readEnv } from './manifest.ts';
@@ -48,7 +52,7 @@ test("the guide's pasted YAML turns a plain StatefulSet into a valid gated one",
     'patch',
     '--local',
     `--filename=${join(deployFolder, 'examples/zookeeper/statefulset.yaml')}`,
-    `--patch=${readPastedStatefulSet()}`,
+    `--patch=${readPastedStatefulSet('readiness')}`,
     '--output=yaml',
   ]);
   const set = getStatefulSet(parseManifestText(rendered));
@@ -94,8 +98,7 @@ for (const [behavior, inQuorum, up, alerts] of [
       ],
     };
     const suite = { rule_files: ['rules.yaml'], evaluation_interval: '30s', tests: [scenario] };
-    const rules = readCodeBlocks('README.md', 'Alert on it', 'yaml').join('\n');
-    writeFileSync(join(folder, 'rules.yaml'), rules);
+    writeFileSync(join(folder, 'rules.yaml'), readAlertRuleFile());
     writeFileSync(join(folder, 'test.yaml'), JSON.stringify(suite));
     const output = run(toolPath('promtool'), ['test', 'rules', 'test.yaml'], { cwd: folder });
     assert.match(output, /SUCCESS/);

@@ -7,6 +7,7 @@ import type { Report } from '../../src/model/report.ts';
 import {
   readCurlExamples,
   readInstallCommands,
+  readPastedStatefulSet,
   readPortForwardCommand,
   readRemovalCommands,
 } from '../cluster/harness/manual.ts';
@@ -84,6 +85,13 @@ test('the cluster tests find the commands that install, reach and remove the sid
   assert.equal(readPortForwardCommand(), 'kubectl port-forward zookeeper-0 4888');
 });
 
+test("the README's first manifest has at most 15 lines and no probe", () => {
+  const [, fields = ''] = readPastedStatefulSet('monitoring').split(/^(?=spec:)/m);
+  assert.ok(fields.trimEnd().split('\n').length <= 15, fields);
+  assert.match(fields, /containerPort: 4888.*resources:/s);
+  assert.doesNotMatch(fields, /Probe:/);
+});
+
 test('the sidecar serves every metric that the README names', async (t) => {
   const { get } = await serve(t, createFakeView(await loadFirstPod('healthy')));
   const { body } = await get('/metrics');
@@ -102,6 +110,7 @@ test("the README's released anchors resolve", () => {
     'alert-on-it',
     'remove-the-sidecar',
     'what-it-detects',
+    'use-the-cli',
     'diagnose-a-cluster',
     'accuracy-and-cost',
     'main-limits',

@@ -88,7 +88,8 @@ export function createPrometheusClient(get: (path: string) => Promise<string>): 
 
 /** The program, the rules and the remaining contents of prometheus.yml. */
 export interface Configuration {
-  readonly rules: RuleFile;
+  /** The rules, or the text of a rule file. */
+  readonly rules: RuleFile | string;
   readonly global: Readonly<Record<string, string>>;
   readonly scrape_configs: readonly unknown[];
   readonly alerting?: unknown;
@@ -120,9 +121,12 @@ export async function startPrometheus(
   place?: PrometheusLocation,
 ): Promise<LocalPrometheus> {
   const { folder, listen, inside, get } = place ?? (await onLoopback());
-  // The files are written as JSON, which is also valid YAML.
+  // Objects are written as JSON, which is also valid YAML.
   const write = (name: string, content: unknown): string => {
-    writeFileSync(join(folder, name), JSON.stringify(content));
+    writeFileSync(
+      join(folder, name),
+      typeof content === 'string' ? content : JSON.stringify(content),
+    );
     return join(folder, name);
   };
   const rule_files = [write('rules.yml', rules)];

@@ -8,7 +8,7 @@ import { renderLogCodes } from './log-codes-markdown.ts';
 import { renderMetrics } from './metrics-markdown.ts';
 import { renderCommands, renderOptions } from './options-markdown.ts';
 import { renderLoginAdvice } from './remedies-markdown.ts';
-import { renderStatefulSetFields } from './statefulset-markdown.ts';
+import { renderMonitoringContainer, renderStatefulSetFields } from './statefulset-markdown.ts';
 import {
   renderDistributions,
   renderOperators,
@@ -36,6 +36,7 @@ export const GENERATED_BLOCKS: readonly GeneratedBlock[] = [
   { page: 'CHANGELOG.md', name: 'upgrading-from-0.7.0', text: renderUpgradeNotes('0.7.0') },
   { page: 'CHANGELOG.md', name: 'upgrading-from-0.8.0', text: renderUpgradeNotes('0.8.0') },
   { page: 'CHANGELOG.md', name: 'upgrading-from-0.9.0', text: renderUpgradeNotes('0.9.0') },
+  { page: 'README.md', name: 'monitoring-container', text: renderMonitoringContainer() },
   { page: 'README.md', name: 'statefulset', text: renderStatefulSetFields() },
   { page: 'deploy/README.md', name: 'page-route', text: renderPageRoute() },
   { page: 'deploy/LOG-CODES.md', name: 'log-codes', text: renderLogCodes() },

@@ -1,4 +1,6 @@
 import { Document, isCollection, isScalar, visit, type YAMLMap } from 'yaml';
+import { CONTAINER_NAME } from '../../../src/cli/kubernetes/pods.ts';
+import { SIDECAR_RESOURCES } from '../../../src/cli/manifests/resources.ts';
 import {
   buildReadinessProbe,
   buildSidecarContainer,
@@ -36,6 +38,7 @@ const COMMENTS: readonly (readonly [start: string, comment: string])[] = [
   ['minReadySeconds:', 'time to detect a fault before the next pod is replaced'],
   ['labels:', 'the included PodMonitor selects this label'],
   ['- name: zookeeper', 'your server; with the same probe, it is unready at once after a restart'],
+  ['- {name: QUORUM_PROBE_ENSEMBLE_SIZE', 'the number of members'],
   ['- {name: QUORUM_PROBE_REPLICAS', 'the size of the ensemble'],
   ['- {name: QUORUM_PROBE_ASK', 'also query the server, the other sidecars and any Istio proxy'],
   ['- {name: QUORUM_PROBE_BOOTSTRAP', 'the headless Service publishes unready pods'],
@@ -43,50 +46,53 @@ const COMMENTS: readonly (readonly [start: string, comment: string])[] = [
 ];
 
 /** The values of these keys are too long for one line, or are lists with one entry on each line. */
-const BLOCK_KEYS: ReadonlySet<unknown> = new Set([
-  'spec',
-  'template',
-  'metadata',
-  'containers',
-  'env',
-  'securityContext',
-  'volumeMounts',
-  'volumes',
-]);
+const BLOCK_KEYS: readonly string[] = ['spec', 'template', 'metadata', 'containers', 'env'];
+const GATE_BLOCK_KEYS = [...BLOCK_KEYS, 'securityContext', 'volumeMounts', 'volumes'];
+
+const POD_METADATA = { labels: { [SIDECAR_POD_LABEL.key]: SIDECAR_POD_LABEL.value } };
+
+/** Renders the smallest sidecar that monitors an ensemble, for a reader to paste. */
+export function renderMonitoringContainer(): string {
+  const container = {
+    name: CONTAINER_NAME,
+    image: PLAN.image,
+    ports: [{ name: CONTAINER_NAME, containerPort: SIDECAR_HTTP_PORT }],
+    env: [{ name: 'QUORUM_PROBE_ENSEMBLE_SIZE', value: String(PLAN.replicas) }],
+    resources: SIDECAR_RESOURCES,
+    // The restricted Pod Security level requires these two fields of each container. The pod can set the others.
+    securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } },
+  };
+  const template = { metadata: POD_METADATA, spec: { containers: [container] } };
+  return renderYamlBlock({ spec: { template } }, BLOCK_KEYS);
+}
 
 /** Renders the fields that `inject --gate` adds to a StatefulSet, for a reader to paste. */
 export function renderStatefulSetFields(): string {
-  const lines = formatCompactYaml({
-    spec: {
-      ...STATEFULSET_READINESS_SETTINGS,
-      template: {
-        metadata: { labels: { [SIDECAR_POD_LABEL.key]: SIDECAR_POD_LABEL.value } },
-        spec: {
-          containers: [
-            { name: 'zookeeper', readinessProbe: buildReadinessProbe(SIDECAR_HTTP_PORT) },
-            buildSidecarContainer(PLAN),
-          ],
-          volumes: buildVolumes(PLAN),
-        },
-      },
-    },
-  });
-  return ['```yaml', ...lines.map(addComment), '```', ''].join('\n');
+  const containers = [
+    { name: 'zookeeper', readinessProbe: buildReadinessProbe(SIDECAR_HTTP_PORT) },
+    buildSidecarContainer(PLAN),
+  ];
+  const template = { metadata: POD_METADATA, spec: { containers, volumes: buildVolumes(PLAN) } };
+  return renderYamlBlock(
+    { spec: { ...STATEFULSET_READINESS_SETTINGS, template } },
+    GATE_BLOCK_KEYS,
+  );
 }
 
 /** Writes each setting of a container on one line, so that the whole container fits on a screen. */
-function formatCompactYaml(value: Json): readonly string[] {
+function renderYamlBlock(value: Json, blockKeys: readonly unknown[]): string {
   const document = new Document(value, { aliasDuplicateObjects: false, compat: 'yaml-1.1' });
-  const isContainer = (map: YAMLMap) => map.has('readinessProbe');
+  const isContainer = (map: YAMLMap) => map.has('image') || map.has('readinessProbe');
   visit(document, {
     Pair(_, { key, value: child }) {
-      if (isCollection(child)) child.flow = !(isScalar(key) && BLOCK_KEYS.has(key.value));
+      if (isCollection(child)) child.flow = !(isScalar(key) && blockKeys.includes(key.value));
     },
     Map(position, map) {
       if (typeof position === 'number') map.flow = !isContainer(map);
     },
   });
-  return document.toString({ lineWidth: 0, flowCollectionPadding: false }).trimEnd().split('\n');
+  const text = document.toString({ lineWidth: 0, flowCollectionPadding: false });
+  return ['```yaml', ...text.trimEnd().split('\n').map(addComment), '```', ''].join('\n');
 }
 
 function addComment(line: string): string {

@@ -14,9 +14,14 @@ export interface Ensemble {
   readonly pods: readonly string[];
 }
 
+/** Returns the API server's path for a path of a pod's probe. */
+export function buildProxyPath(namespace: string, pod: string, path: string): string {
+  return `/api/v1/namespaces/${namespace}/pods/${pod}:${PROBE_PORT}/proxy${path}`;
+}
+
 /** Sends a GET request to a pod's probe through the API server proxy. */
 export function queryProbe({ namespace, api }: Ensemble, pod: string, path: string) {
-  return api.get(`/api/v1/namespaces/${namespace}/pods/${pod}:${PROBE_PORT}/proxy${path}`);
+  return api.get(buildProxyPath(namespace, pod, path));
 }
 
 /** Fetches a probe's report. Throws if the probe does not respond. */

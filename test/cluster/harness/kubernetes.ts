@@ -27,6 +27,8 @@ export interface ApiResponse {
 
 /** A client for the API server. It uses `kubectl proxy`, which handles authentication. */
 export interface Api {
+  /** The `HOST:PORT` of the proxy. */
+  readonly address: string;
   get(path: string, timeoutMs?: number): Promise<ApiResponse>;
   post(path: string, body: unknown): Promise<ApiResponse>;
   /**
@@ -57,11 +59,13 @@ async function startProxy(): Promise<Api> {
   const [line] = await once(createInterface(proxy.stdout), 'line');
   const address = /127\.0\.0\.1:\d+/.exec(String(line))?.[0];
   if (address === undefined) throw new Error(`kubectl proxy says: ${String(line)}`);
-  return createApi(`http://${address}`, ending.signal);
+  return createApi(address, ending.signal);
 }
 
-function createApi(server: string, ending: AbortSignal): Api {
+function createApi(address: string, ending: AbortSignal): Api {
+  const server = `http://${address}`;
   return {
+    address,
     async get(path, timeoutMs = TIMEOUT_MS) {
       const response = await fetch(server + path, { signal: AbortSignal.timeout(timeoutMs) });
       return { status: response.status, body: await response.text() };

@@ -4,6 +4,13 @@ import { join } from 'node:path';
 
 const repository = join(import.meta.dirname, '../../..');
 
+/** The headings of the README's installation steps. */
+const README_STEPS = {
+  monitoring: '1. Add a monitoring container',
+  alert: '2. Alert on it',
+  readiness: '3. Use it as a readiness probe',
+};
+
 /** Returns a section of the manual, including its subsections. */
 export function readSection(page: string, heading: string): string {
   const text = readFileSync(join(repository, page), 'utf8');
@@ -47,7 +54,7 @@ export function readCurlExamples(): Example[] {
 
 /** Returns the README's command that forwards the sidecar's port. */
 export function readPortForwardCommand(): string {
-  const [command] = readCommandBlocks('README.md', 'Use it as a readiness probe').flat();
+  const [command] = readCommandBlocks('README.md', README_STEPS.monitoring).flat();
   assert.ok(command !== undefined, 'the README has no port-forward command');
   return command;
 }
@@ -66,9 +73,18 @@ export function readRemovalCommands(): string[] {
   return commands;
 }
 
-/** Returns the YAML that the README tells the reader to paste, as a patch for a StatefulSet. */
-export function readPastedStatefulSet(): string {
-  const [fields] = readCodeBlocks('README.md', 'Use it as a readiness probe', 'yaml');
-  assert.ok(fields !== undefined, 'the README has no YAML to paste');
-  return `apiVersion: apps/v1\nkind: StatefulSet\nmetadata: {name: zookeeper}\n${fields}\n`;
+function readYamlOfStep(step: keyof typeof README_STEPS): string {
+  const [text] = readCodeBlocks('README.md', README_STEPS[step], 'yaml');
+  assert.ok(text !== undefined, `the README has no YAML under "${README_STEPS[step]}"`);
+  return text;
+}
+
+/** Returns the YAML that a step of the README tells the reader to paste, as a patch for a StatefulSet. */
+export function readPastedStatefulSet(step: 'monitoring' | 'readiness'): string {
+  return `apiVersion: apps/v1\nkind: StatefulSet\nmetadata: {name: zookeeper}\n${readYamlOfStep(step)}\n`;
+}
+
+/** Returns the text of the README's Prometheus rule file. */
+export function readAlertRuleFile(): string {
+  return readYamlOfStep('alert');
 }
