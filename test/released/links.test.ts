@@ -24,3 +24,8 @@ for (const commit of RECORDS.keys()) {
     assert.deepEqual(links.filter(isBroken), []);
   });
 }
+
+test('the sections that have moved to the changelog keep their anchors', () => {
+  const moved = ['MONITORING.md#older-sidecars', 'REFERENCE.md#older-images'];
+  assert.deepEqual(moved.filter(isBroken), []);
+});
