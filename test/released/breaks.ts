@@ -12,15 +12,16 @@ const intendedBreak = z.strictObject({
   changesResult: z.boolean().default(true),
   /** Why the old result was wrong. A release after 0.4.0 may not change a result without it. */
   wasWrong: z.string().trim().min(1).optional(),
-  why: z.string(),
-  /** The upgrade step for users. */
-  do: z.string(),
+  /** The reason for the change. Only some entries of the first releases lack it. */
+  why: z.string().optional(),
+  /** The upgrade step for users, if there is one. */
+  do: z.string().optional(),
   /** True if an installation to which the note applies must take the step, or it fails, restarts or alerts wrongly. */
   isRequired: z.boolean().default(false),
   /** The affected paths in the release records, or prefixes of them. */
   gone: z.array(z.string().startsWith('/')),
   /** The last version without the change. It selects the section of the changelog. `earlier-builds` precede e5a6a741. */
-  after: z.string().default('0.1.0'),
+  after: z.string(),
 });
 
 type IntendedBreak = z.infer<typeof intendedBreak>;
@@ -30,17 +31,16 @@ export function readIntendedBreaks(): readonly IntendedBreak[] {
   return z.array(intendedBreak).parse(parse(readFileSync(file, 'utf8')));
 }
 
-/** Renders the changelog's notes for an upgrade from `version`. The reasons are for reviewers, and stay in breaks.yaml. */
+/** Renders the required steps of an upgrade from `version`, and a link to the other entries. */
 export function renderUpgradeNotes(version: string): string {
   const notes = readIntendedBreaks().filter(({ after }) => after === version);
-  const sections = {
-    'Required steps': notes.filter(({ isRequired }) => isRequired),
-    'Corrected and changed results': notes.filter(({ isRequired }) => !isRequired),
-  };
-  return Object.entries(sections)
-    .filter(([, section]) => section.length > 0)
-    .map(([heading, section]) => `#### ${heading}\n\n${renderList(section)}`)
-    .join('\n');
+  const required = notes.filter(({ isRequired }) => isRequired);
+  const steps =
+    required.length === 0
+      ? 'This upgrade requires no step of its own.\n'
+      : `#### Required steps\n\n${renderList(required)}`;
+  const link = `For all corrected results, search [breaks.yaml](test/released/breaks.yaml) for \`after: ${version}\`.\n`;
+  return required.length === notes.length ? steps : `${steps}\n${link}`;
 }
 
 function renderList(notes: readonly IntendedBreak[]): string {

@@ -1,23 +1,11 @@
-# Incompatible changes. `gone` lists the affected paths in the release records in this folder.
-# `npm run docs` copies the list into CHANGELOG.md, whose "Upgrading" sections after 0.4.0 may contain nothing else.
-# An entry for those sections needs `wasWrong`, which says why the old result was wrong, or `changesResult: false`.
-# `isRequired: true` lists a note under "Required steps", before the corrected results.
-- what: A reload no longer removes passwords, credentials or TLS settings.
-  why: An empty or half-written file had the same effect.
-  do: Restart the sidecar after you remove them from a web or client configuration, or after you lower `min_version`.
-  isRequired: true
-  gone: []
-- what: The `startupProbe` is a TCP probe instead of an HTTP probe.
-  why: A TCP probe also succeeds with TLS.
-  do: >-
-    If your overlay patches `startupProbe.httpGet`, for example with `scheme: HTTPS`, remove that patch. Otherwise the probe has
-    two handlers, and Kubernetes rejects the pod.
-  isRequired: true
-  gone: []
-- what: "`diagnose --log` exits with 2 instead of 1 if the log shows only that ZooKeeper runs in standalone mode."
-  why: A single server can be intended, so the result is `UNKNOWN` instead of `NOT HEALTHY`.
-  do: If a script must detect standalone mode, look for the cause `standalone-mode` in the output of `-o json`.
-  gone: []
+# Every change that an upgrade can reveal, oldest first. CHANGELOG.md shows only the required steps, and links here for the rest.
+#
+#   what        what users notice
+#   do          what an affected user should do, if anything
+#   after       the last release without the change, so search for "after: " and the release that you run
+#   isRequired  true if an affected installation fails, restarts or alerts wrongly without that step; `npm run docs` copies it into CHANGELOG.md
+#   wasWrong    why the old result was wrong; an entry after 0.4.0 needs it, or `changesResult: false`
+#   gone        the affected paths in the release records in this folder
 - what: The gate, the hold component and the examples now set `--ask server` instead of `--ask srvr`.
   why: The value `server` includes `srvr`, and also queries the other supported systems. The value `srvr` still works.
   do: Update the image together with these manifests, because earlier images reject the new value.
@@ -104,6 +92,58 @@
     - /rules/QuorumMeshLoopbackDelivery/severity
     - /rules/QuorumProcessHung/severity
   after: earlier-builds
+- what: A reload no longer removes passwords, credentials or TLS settings.
+  why: An empty or half-written file had the same effect.
+  do: Restart the sidecar after you remove them from a web or client configuration, or after you lower `min_version`.
+  isRequired: true
+  gone: []
+  after: 0.1.0
+- what: The `startupProbe` is a TCP probe instead of an HTTP probe.
+  why: A TCP probe also succeeds with TLS.
+  do: >-
+    If your overlay patches `startupProbe.httpGet`, for example with `scheme: HTTPS`, remove that patch. Otherwise the probe has
+    two handlers, and Kubernetes rejects the pod.
+  isRequired: true
+  gone: []
+  after: 0.1.0
+- what: "`diagnose --log` exits with 2 instead of 1 if the log shows only that ZooKeeper runs in standalone mode."
+  why: A single server can be intended, so the result is `UNKNOWN` instead of `NOT HEALTHY`.
+  do: If a script must detect standalone mode, look for the cause `standalone-mode` in the output of `-o json`.
+  gone: []
+  after: 0.1.0
+- what: "`unhealthyPodEvictionPolicy: AlwaysAllow` lets [a drain](deploy/OPERATIONS.md#draining-a-node) evict a member that an election needs."
+  do: "Remove it from your PodDisruptionBudget."
+  isRequired: true
+  gone: []
+  after: 0.1.0
+- what: "A gated Kafka now receives status requests."
+  do: "If its controller listener uses TLS, SASL or ACLs, read [the notes on Kafka](deploy/PROFILES.md#kafka) first."
+  isRequired: true
+  gone: []
+  after: 0.1.0
+- what: "With `--ask server`, a server that requires a login is `degraded` without one."
+  do: "[Give the sidecar credentials](deploy/PROFILES.md#credentials-for-the-server)."
+  isRequired: true
+  gone: []
+  after: 0.1.0
+- what: "The Bitnami values files set `networkPolicy.extraIngress`."
+  do: "If you set that list yourself, merge the rules, because Helm replaces lists."
+  isRequired: true
+  gone: []
+  after: 0.1.0
+- what: "`inject --policy` treats ECK nodes with `node.master: false` differently."
+  do: "If you have such nodes, generate and apply the policy again."
+  isRequired: true
+  gone: []
+  after: 0.1.0
+- what: "A server must stop within 30 s after `/stop-allowed` has responded."
+  do: "If you have your own `preStop` hook, check that it stops the server in that time."
+  isRequired: true
+  gone: []
+  after: 0.1.0
+- what: "`diagnose` needs the RBAC permissions to get `pods/log` and list `events` for some causes. Version 0.1.0 cannot open the folders that it saves."
+  gone: []
+  after: 0.1.0
 - what: With `--ask peers`, `--gate` or `--hold`, `inject` excludes port 4888 from Istio's proxy with a pod annotation.
   why: STRICT mTLS reset the requests between the sidecars, and `inject` cannot see whether a namespace is in a mesh.
   do: >-
@@ -163,6 +203,104 @@
   isRequired: true
   gone: []
   after: 0.2.0
+- what: "With `--ask server` or the gate, the sidecar now queries Cassandra."
+  do: "If Cassandra requires a login, set `--server-client-config`, or the sidecar reports `server-login-rejected` and the connections decide as before."
+  isRequired: true
+  gone: []
+  after: 0.2.0
+- what: "The rollout Job's Role also lists `events`."
+  do: "If you run `rollout` as a Job, apply `deploy/rollout-job` again."
+  isRequired: true
+  gone: []
+  after: 0.2.0
+- what: "For Elasticsearch and OpenSearch, the user in `--server-client-config` also needs `cluster:monitor/health`."
+  do: "Grant it, or `rollout` and the hold wait until their timeouts. The privilege `monitor` and the action group `cluster_monitor` include it."
+  isRequired: true
+  gone: []
+  after: 0.2.0
+- what: "The manifests and `inject` request 50m of CPU for the sidecar instead of 20m, because it could miss readiness probes on a saturated node."
+  do: "Check that your ResourceQuota has room before you apply them."
+  isRequired: true
+  gone: []
+  after: 0.2.0
+- what: "All shipped installations and the defaults of `inject` now ask `envoy`, which has no effect in a pod without an Envoy proxy."
+  do: "Expect a changed pod template. A Helm post-renderer applies it at the next upgrade."
+  isRequired: true
+  gone: []
+  after: 0.3.0
+- what: "In Istio's ambient mode, `inject` no longer adds the annotation `excludeInboundPorts`, and opens port 15008 instead of 4888."
+  gone: []
+  after: 0.3.0
+- what: "`inject` detects custom NiFi images by their cluster settings."
+  do: "If you upgrade from 0.2.0, it can therefore add a sidecar to a StatefulSet that it left alone before. Use `--statefulset` to select one."
+  isRequired: true
+  gone: []
+  after: 0.3.0
+- what: "A deleted pod could return with the old template. `inject --gate` and the patch back to RollingUpdate now set `partition: 0`, and `diagnose` prints that patch if a repair needs it."
+  gone: []
+  after: 0.3.0
+- what: "If the sidecars query each other, `inject` opens port 4888 between the members in their NetworkPolicy. `--remove` deletes those rules."
+  gone: []
+  after: 0.3.0
+- what: "`inject --gate` refuses to change a Service that a start script of any workload in the input uses, or that Pravega's ZooKeeper image depends on. It also publishes unready pods on a Service that has only peer ports."
+  gone: []
+  after: 0.3.0
+- what: "`inject` refuses an update strategy that it does not know unless `--on-delete` is set, because `Recreate` would stop all members at once."
+  gone: []
+  after: 0.3.0
+- what: "The rollout Job no longer sets `helm.sh/hook-output-log-policy`, which can crash Flux's helm-controller."
+  do: "If you use a HelmRelease, remove that annotation from your copy."
+  isRequired: true
+  gone: []
+  after: 0.3.0
+- what: "`/stop-allowed` says `safe` only if every check has passed. It still allows the stop at once, but with `safe: false`, if the sidecar does not ask its server."
+  gone: []
+  after: 0.3.0
+- what: "In a mesh, a stop waits if test connections to the other voters fail, or if only the quorum port has mesh settings that are not known to work. `rollout --accept-risk quorum-at-risk` overrides that. A stop in a mesh is `safe` only with `--ask peers,envoy` and Istio's sidecar proxies."
+  gone: []
+  after: 0.3.0
+- what: "A sidecar with `--ask server` that cannot read the status on which a stop depends now holds the stop until the hook's timeout."
+  gone: []
+  after: 0.3.0
+- what: "The hold waits if a peer's sidecar has answered before and now rejects or resets its requests."
+  gone: []
+  after: 0.3.0
+- what: "The hold no longer lets go if most voters stop at once, or before an ensemble has been without a quorum for 60 s. Deleting a StatefulSet with the hold takes up to a minute longer."
+  gone: []
+  after: 0.3.0
+- what: "`rollout` waits if a server rejects the credentials in `--server-client-config`, and no longer repairs a running server whose status it cannot read without a quorum check. `--accept-risk status-unreadable` restores the earlier behavior."
+  gone: []
+  after: 0.3.0
+- what: "If Redis shares its pods with Sentinel, `rollout` now replaces the replicas first, waits for each sync, and waits until you move the master's role, because it could lose all keys."
+  do: "Add `--accept-risk primary-not-moved` if a preStop hook fails over, also in the Job. `rollout` and the hold need `INFO` on both servers, so they wait without `pods/portforward` or a login that Redis requires."
+  isRequired: true
+  gone: []
+  after: 0.3.0
+- what: "The stop of a Redis Cluster node waits if `INFO` or `CLUSTER NODES` cannot be read, or if all synced replicas of a master have `cluster-replica-no-failover yes`."
+  do: "Grant `+info +cluster|nodes` in the first case, and run `CLUSTER FAILOVER` in the second."
+  isRequired: true
+  gone: []
+  after: 0.3.0
+- what: "The stop of a Kafka broker, or of a NATS, RabbitMQ, Hazelcast or NiFi node, is allowed as before but no longer called `safe`, because nothing checks that another copy of its data exists."
+  gone: []
+  after: 0.3.0
+- what: "`diagnose` exits with 0 although a restarted member may not rejoin."
+  do: "Before a drain, run the new `rollout --may-stop POD` instead."
+  isRequired: true
+  gone: []
+  after: 0.3.0
+- what: "A NiFi node that reports `UNKNOWN` or `NOT_CLUSTERED` is unready, and so is a Redis Cluster node that a script blocks."
+  gone: []
+  after: 0.3.0
+- what: "In a mesh, ZooKeeper logs a warning for a test connection from each other sidecar every five minutes."
+  gone: []
+  after: 0.3.0
+- what: "`diagnose` reports a failed start script or JVM launch as `start-failed`, instead of `unrecognized-error` or the code of a later error. Its first line quotes the decisive line of an unrecognized log, and `UNKNOWN` gives a reason and a next step."
+  gone: []
+  after: 0.3.0
+- what: "Version 0.3.0 cannot open every folder that `diagnose --save` now writes."
+  gone: []
+  after: 0.3.0
 - what: Installations that only monitor set `QUORUM_PROBE_ALSO_ASK=envoy` instead of `QUORUM_PROBE_ASK=envoy`.
   wasWrong: The old variable silently disabled an `ask` list in a configuration file or in `envFrom`.
   why: The new variable adds `envoy` to your list, also if you have moved that list into `QUORUM_PROBE_ASK`.
@@ -643,6 +781,7 @@
   wasWrong: The sidecar was healthy although a restarted member could not have found its peers.
   why: A failed lookup has the same effect as a missing name.
   do: If a NetworkPolicy isolates the pods' egress, allow port 53.
+  isRequired: true
   gone: []
   after: 0.8.0
 - what: A ZooKeeper that is bound to the pod's address no longer sets `quorum_probe_writes_failing` if only that address is at `maxClientCnxns`.
@@ -655,6 +794,7 @@
   wasWrong: A replaced leader or a planned Redis failover could page as a split brain, mostly with scrapes every 60 s.
   why: Prometheus keeps the last sample of a former writer beside that of its successor.
   do: If you patch that rule's `for`, remove the patch. If you copied the rules, copy the new record too.
+  isRequired: true
   gone: []
   after: 0.8.0
 - what: QuorumLost ignores an election that only one or two scrapes have seen, and QuorumNoLeader counts a replaced pod once. With scrapes every 30 or 60 s, QuorumLost can fire up to one interval later.
@@ -697,6 +837,7 @@
   wasWrong: It could isolate running pods that lacked a label of the new template, and leave only port 4888 open.
   why: Every NetworkPolicy isolates the pods that it selects.
   do: If you created the policy `NAME-quorum-probe`, run the printed command again.
+  isRequired: true
   gone: []
   after: 0.8.0
 - what: "Without a quorum, `diagnose` advises backing up the intact members and repairing one damaged member at a time. It prints no step that needs a quorum."
@@ -714,19 +855,16 @@
 - what: "`diagnose` reports `revision-changed` as critical if the changed pods cannot be scheduled or started, and prints `kubectl delete pod` for a failing pod with an earlier template. It prints no such command for a pod that may hold the only copy of its data."
   wasWrong: The change was only a note, and the advice repeated after the template had been corrected.
   why: Only a crash counted as a failure of a revision.
-  do: Run `diagnose` again after each step.
   gone: []
   after: 0.8.0
 - what: "`diagnose` prints no rollback for a stuck resize, for a fault that also affects servers which have worked with the new revision, or for a server that only waits for stopped peers. In the last two cases, `revision-changed` is no longer critical."
   wasWrong: The rollback did not end those faults, and its deletions could stop members that had rejoined.
   why: One restarted or waiting server was enough to blame a recent revision.
-  do: Follow the remedy of the first cause.
   gone: []
   after: 0.8.0
 - what: "Each command of `diagnose` that changes an object names its namespace. The deletion that ends a stuck resize is also in `commands`."
   wasWrong: A pasted command could act on an ensemble of the same name in the current namespace.
   why: The commands inside a remedy's text had no namespace.
-  do: Run the commands as printed.
   gone: []
   after: 0.8.0
 - what: "`rollout` keeps a running Redis Cluster node that states no role, until the other nodes show that it is no master."
@@ -738,13 +876,11 @@
 - what: "The hold waits longer for a server that ignores status requests and has only just lost its peers. In ZooKeeper, the others wait while such a server is connected and the data cannot be compared."
   wasWrong: It let a working Cassandra node go four seconds after its last peer had stopped, and a ZooKeeper voter while the silent server had diverged data.
   why: Such a server counted as failed, although it may work for its peers.
-  do: Repair that server first.
   gone: []
   after: 0.8.0
 - what: "Each time a ZooKeeper begins to serve, every stop in its ensemble waits up to 10 s for the comparison of its data."
   wasWrong: The stop was called safe seconds before the sidecar saw that the data had diverged.
   why: The missing first readings looked like constant writes, which forbid the comparison.
-  do: If a dry run is held, repeat it.
   gone: []
   after: 0.8.0
 - what: "If a pod is less than two minutes old, `rollout` waits before it refuses for a fault that may be temporary."
@@ -756,25 +892,21 @@
 - what: "`diagnose` reports `scaled-beyond-voters` only if a configured member list lacks the pod."
   wasWrong: It advised scaling away a crashed member that the other servers had dropped from their list.
   why: A list that the servers maintain does not show that the StatefulSet has grown.
-  do: Follow the cause that the pod's log shows.
   gone: []
   after: 0.8.0
 - what: "`diagnose` reports `accepts-writes-alone` for a Redis master that has lost its Sentinels and replicas, even without a sidecar."
   wasWrong: The plan had no backup, and restoring the other pods discarded writes.
   why: Only the sidecar tested for such a master.
-  do: Back up the master before you restore the other pods.
   gone: []
   after: 0.8.0
 - what: "`diagnose` reports `start-failed` for a log that ends with any error of a shell that names a line number."
   wasWrong: It found no known error, and advised raising the log level.
   why: Only a list of words was recognized.
-  do: Correct the quoted line of the script.
   gone: []
   after: 0.8.0
 - what: "`rollout` waits if a Cassandra node answers its first status request and then stops answering."
   wasWrong: It could evict a node while another one was down.
   why: The later failure looked like a missing login, with which the command relies on connections.
-  do: Restore the node's CQL port.
   gone: []
   after: 0.8.0
 - what: "The hold of a ZooKeeper waits while another working voter's sidecar sends unreadable reports."
@@ -787,6 +919,7 @@
   wasWrong: It relied on a new voter that was still syncing.
   why: A peer passed on what it had inferred from the leader's connections. It still does if it runs an earlier release or reaches no other sidecar.
   do: Upgrade all sidecars before a resize, give the new pods a sidecar, and open port 4888 between the old and the new pods.
+  isRequired: true
   gone: []
   after: 0.8.0
 - what: "A sidecar that starts while its follower's connection to the leader is stalled holds a stop during the election."
@@ -798,19 +931,16 @@
 - what: "On vmalert, `QuorumLost` no longer fires for the first pod with a sidecar while the other pods are ready."
   wasWrong: A server that took a minute to join could cause a false page.
   why: The exception came from recording rules, whose results vmalert sees late.
-  do: Apply the new rules.
   gone: []
   after: 0.8.0
 - what: "Outside a pod, a ZooKeeper that connects to itself is `broken` instead of `unknown` if its listed peers are on other hosts."
   wasWrong: A server with a wrong `myid` was taken for several members on one host, so no finding named the cause.
   why: The member list shows that the host has one member.
-  do: Correct its `myid`.
   gone: []
   after: 0.8.0
 - what: "`scan`, `diagnose` and `rollout` use the later response of a server that stops serving between two requests."
   wasWrong: The outdated response let `rollout` evict a member although the data had diverged.
   why: The first response no longer shows that the server works.
-  do: Repeat the command after an election.
   gone: []
   after: 0.8.0
 - what: "`rollout` refuses with `unknown-ports` for a single voter on other ports, even if its observers are down."
@@ -841,12 +971,12 @@
   wasWrong: "A stop was called safe although the restarted member could not rejoin."
   why: "The delay is meant for the missing name of a replaced pod."
   do: "If a script of your own requests `/stop-allowed`, allow six seconds for the answer."
+  isRequired: true
   gone: []
   after: 0.9.0
 - what: "`stale-peer-address` is also reported if the server redials an old address, has one in its own member list, or replicates from one. It then comes before `server-not-serving`, as `former-voters` now does."
   wasWrong: "The sidecar blamed a firewall after all pods of a Redis Cluster had moved."
   why: "The symptom was timed for each socket."
-  do: "Follow the finding's remedy, which starts with the system's own repair."
   gone: []
   after: 0.9.0
 - what: "The last member list of a stopped server causes neither `configured-voters-differ`, nor `member-list-mismatch` for an address."
@@ -858,7 +988,6 @@
 - what: "`rollout` keeps waiting for a failure that it has seen, even if the source that showed it can no longer be read."
   wasWrong: "It saw a dead Cassandra node, lost the status, and evicted a member."
   why: "A source that cannot be read has not withdrawn anything."
-  do: "Restore the access, or accept the risk that the message names."
   gone: []
   after: 0.9.0
 - what: "`diagnose` exits with 1 while a server keeps restarting, even if all members are in the quorum at that moment."
@@ -877,12 +1006,14 @@
   wasWrong: A Redis master that returned after a reboot under the same `instance`, and was demoted within seconds, paged as a split brain.
   why: Two samples prove no overlap if the member was away between them.
   do: Apply the new rules. If you have copied the keep list, add `process_start_time_seconds` to it.
+  isRequired: true
   gone: []
   after: 0.9.0
 - what: "`QuorumLeaderFlapping` also fires if a majority of the members have each left the quorum four times in 15 minutes, including in systems whose leader the sidecar cannot identify."
   wasWrong: A crash loop raised no alert if the same member won each election between two scrapes.
   why: The sidecar now counts the losses in `quorum_probe_quorum_losses_total`.
-  do: Upgrade the sidecars and apply the new rules. If you have copied the keep list, add that counter to it.
+  do: Upgrade the sidecars and apply the new rules. If you have copied the keep list, add `quorum_probe_quorum_losses_total` to it.
+  isRequired: true
   gone: []
   after: 0.9.0
 - what: "`quorum_probe_quorum_lost` and `quorum_probe_writes_failing` also become 1 if two or more interruptions fill more than half of three minutes. For the first gauge, that includes the time for which the server is stopped."
@@ -895,6 +1026,7 @@
   wasWrong: Followed literally, those steps lost acknowledged writes on Kafka, Elasticsearch, Cassandra and Redis Cluster.
   why: Each system has its own rules for recovery.
   do: Replace any copy of these steps in your own runbooks. If you have exported a built-in profile with 0.9.0, export it again.
+  isRequired: true
   gone: []
   after: 0.9.0
 - what: Without a quorum, `diagnose` advises a new volume, or the deletion of a pod that has run without one, only if the profile has `advice.discardData`.

@@ -20,6 +20,7 @@ const COMMITS = {
   '0.6.0': 'c5311477',
   '0.7.0': '9e9c0ac8',
   '0.8.0': '0bee88f0',
+  '0.9.0': 'c04ee8cb',
 };
 const commandsSchema = z.object({ serve: z.record(z.string(), z.unknown()) });
 const SET = formatSet();

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { renderUpgradeNotes } from '../../../test/released/breaks.ts';
+import { readIntendedBreaks, renderUpgradeNotes } from '../../../test/released/breaks.ts';
 import { renderCriticalAlerts, renderPageRoute } from './alerts-markdown.ts';
 import { renderFindings } from './findings-markdown.ts';
 import { renderListingFormats } from './listings-markdown.ts';
@@ -27,15 +27,11 @@ export interface GeneratedBlock {
 }
 
 export const GENERATED_BLOCKS: readonly GeneratedBlock[] = [
-  { page: 'CHANGELOG.md', name: 'earlier-builds', text: renderUpgradeNotes('earlier-builds') },
-  { page: 'CHANGELOG.md', name: 'upgrading', text: renderUpgradeNotes('0.1.0') },
-  { page: 'CHANGELOG.md', name: 'upgrading-from-0.2.0', text: renderUpgradeNotes('0.2.0') },
-  { page: 'CHANGELOG.md', name: 'upgrading-from-0.4.0', text: renderUpgradeNotes('0.4.0') },
-  { page: 'CHANGELOG.md', name: 'upgrading-from-0.5.0', text: renderUpgradeNotes('0.5.0') },
-  { page: 'CHANGELOG.md', name: 'upgrading-from-0.6.0', text: renderUpgradeNotes('0.6.0') },
-  { page: 'CHANGELOG.md', name: 'upgrading-from-0.7.0', text: renderUpgradeNotes('0.7.0') },
-  { page: 'CHANGELOG.md', name: 'upgrading-from-0.8.0', text: renderUpgradeNotes('0.8.0') },
-  { page: 'CHANGELOG.md', name: 'upgrading-from-0.9.0', text: renderUpgradeNotes('0.9.0') },
+  ...[...new Set(readIntendedBreaks().map(({ after }) => after))].map((version) => ({
+    page: 'CHANGELOG.md',
+    name: `upgrading-from-${version}`,
+    text: renderUpgradeNotes(version),
+  })),
   { page: 'README.md', name: 'monitoring-container', text: renderMonitoringContainer() },
   { page: 'README.md', name: 'statefulset', text: renderStatefulSetFields() },
   { page: 'deploy/README.md', name: 'page-route', text: renderPageRoute() },
