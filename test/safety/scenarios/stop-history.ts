@@ -73,6 +73,8 @@ export async function runStopHistory(
   let lastState = '';
   let quorumSinceMs: number | null = -MIN_QUORUM_MS;
   let lastQuorumMs = 0;
+  let hasSafeAnswer = false;
+  let hasHarmfulSafeAnswer = false;
 
   const noteChange = (atMs = world.nowMs): void => {
     steadySinceMs = Math.max(steadySinceMs, atMs);
@@ -88,6 +90,8 @@ export async function runStopHistory(
       `harmful answers to a ${source}, called safe`,
       Number(isHarmful && isSafe),
     );
+    hasSafeAnswer ||= isSafe;
+    hasHarmfulSafeAnswer ||= isSafe && isHarmful;
     if (isSafe && verdict.kind === 'limit')
       addCount(
         outcome.counts,
@@ -257,5 +261,8 @@ export async function runStopHistory(
   } catch (error) {
     recordVerdict(world, outcome, rejectAs('product-error'), describeError(error));
   }
+  // One fault can spoil the answers of every sidecar for many seconds, so these counts take each history once.
+  addCount(outcome.counts, 'histories with a safe answer', Number(hasSafeAnswer));
+  addCount(outcome.counts, 'histories with a harmful safe answer', Number(hasHarmfulSafeAnswer));
   return outcome;
 }
