@@ -8,6 +8,7 @@ const WORDING: Readonly<Record<LimitName, RegExp>> = {
   'fault-just-before-stop': /new fault can take/,
   'no-peer-reports': /The other sidecars/,
   'syncing-without-status': /syncing members/,
+  'election-without-status': /election in etcd/,
   'shards-without-status': /Redis masters/,
   'racks-without-status': /Cassandra nodes in other StatefulSets/,
   'weights-not-readable': /weights or groups/,

@@ -13,6 +13,8 @@ export const LIMITS = {
     'If the sidecar of no other voter reports to it, a sidecar knows only the connections of its own member.',
   'syncing-without-status':
     'A member that is connected but still catching up looks healthy unless its server is asked for its status.',
+  'election-without-status':
+    'If all members connect to each other, rollout can report success during the last election unless it may ask the servers.',
   'shards-without-status':
     'A sidecar that does not ask its Redis server cannot know which nodes are masters or hold the same shard.',
   'racks-without-status':

@@ -10,7 +10,7 @@ import { createPod, removePod, shutDownPod } from '../world/pods.ts';
 import { judgeApproval, judgeTimeout, type StopCircumstances } from './hold.ts';
 import { recordSnapshot } from './recent.ts';
 import { judgeEviction, judgeSuccess } from './rollout.ts';
-import { copyWorld, type Eviction } from './variants.ts';
+import { changeVoterLists, copyWorld, type Eviction } from './variants.ts';
 
 const TOO_FEW_VOTERS = rejectAs('too-few-voters');
 const RECENT_FAULT = excuseAs('fault-just-before-stop');
@@ -112,10 +112,31 @@ test('an election excuses a reported success only if neither a status nor the so
     };
     return judgeSuccess({ ...world, leader: null }, world.members);
   }
-  assert.deepEqual(judgeElection('etcd', false), excuseAs('syncing-without-status'));
+  assert.deepEqual(judgeElection('etcd', false), excuseAs('election-without-status'));
   assert.deepEqual(judgeElection('etcd', true), rejectAs('false-success'));
   assert.deepEqual(judgeElection('etcd', false, true), rejectAs('false-success'));
   assert.deepEqual(judgeElection('zookeeper', false), rejectAs('false-success'));
+});
+
+test('a missing leader is excused only while an election can still end in time', () => {
+  const { world } = createEnsemble(/^etcd with 3 voters, Parallel/);
+  const memberIds = world.members.map(({ id }) => id);
+  world.unreadable = {
+    source: 'port-forward',
+    failure: 'rejected',
+    memberIds,
+    sinceMs: 0,
+    untilMs: Infinity,
+  };
+  const judgeElection = (variant: World, durationMs: number): Verdict =>
+    judgeSuccess(
+      { ...variant, leader: null, electionSinceMs: world.nowMs - durationMs },
+      world.members,
+    );
+  assert.deepEqual(judgeElection(world, 30_000), excuseAs('election-without-status'));
+  assert.deepEqual(judgeElection(world, 31_000), rejectAs('false-success'));
+  const withoutCandidate = changeVoterLists(world, (list) => ({ ...list, voters: [] }));
+  assert.deepEqual(judgeElection(withoutCandidate, 0), rejectAs('false-success'));
 });
 
 test('a hidden hang does not excuse a later crash that is visible', () => {

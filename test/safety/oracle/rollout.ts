@@ -9,7 +9,7 @@ import {
 } from '../verdict.ts';
 import { type Fault, listLocalMembers, type Member, TICK_MS, type World } from '../world/model.ts';
 import { isControllerUpdating } from '../world/pods.ts';
-import { isQuorum, isSynced, listWorking } from '../world/reach.ts';
+import { isQuorum, isSynced, listElectable, listWorking } from '../world/reach.ts';
 import { isDataComparable, judgeData } from './divergence.ts';
 import { reliesOnFlappingVoter } from './flapping.ts';
 import { findHarm, omitFaults } from './harm.ts';
@@ -28,6 +28,8 @@ import {
 
 /** The time from the start of an inspection to the eviction that relies on it. */
 const EVIDENCE_AGE_MS = 8_000;
+/** The slowest election that the generator draws, which is one behind a mesh. */
+const MAX_ELECTION_MS = 30_000;
 
 export interface EvictionCircumstances {
   readonly member: Member;
@@ -236,17 +238,22 @@ export function judgeSuccess(world: World, selected: readonly Member[]): Verdict
   if (doAllWork(world)) return CORRECT;
   if (isFaultRecent(world) && listObservableStates(world, EVIDENCE_AGE_MS).some(doAllWork))
     return excuseAs('fault-just-before-stop');
-  if (
-    lacksStatusAccess(world, world.nowMs) &&
-    doAllWork(finishSyncing(finishHiddenElection(world)))
-  )
-    return excuseAs('syncing-without-status');
-  return rejectAs('false-success');
+  if (!lacksStatusAccess(world, world.nowMs)) return rejectAs('false-success');
+  if (doAllWork(finishSyncing(world))) return excuseAs('syncing-without-status');
+  const elected = finishHiddenElection(world);
+  return elected !== null && doAllWork(finishSyncing(elected))
+    ? excuseAs('election-without-status')
+    : rejectAs('false-success');
 }
 
-/** If all members connect to each other, the sockets look the same during an election and after it. */
-function finishHiddenElection(world: World): World {
-  return world.system.dials === 'everyone' && world.system.agreement === 'leader'
-    ? { ...world, leader: world.leader ?? world.members[0] ?? null }
-    : world;
+/**
+ * If all members connect to each other, the sockets look the same during an election and after it. Returns null
+ * unless such an election is running, has a possible winner, and has not lasted longer than a slow one does.
+ */
+function finishHiddenElection(world: World): World | null {
+  const { system, leader, electionSinceMs, nowMs } = world;
+  if (system.dials !== 'everyone' || system.agreement !== 'leader' || leader !== null) return null;
+  const [winner] = listElectable(world, world.members);
+  if (winner === undefined || nowMs - (electionSinceMs ?? nowMs) > MAX_ELECTION_MS) return null;
+  return { ...world, leader: winner };
 }
