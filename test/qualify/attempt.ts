@@ -6,12 +6,14 @@ import { dirname, join } from 'node:path';
 import { killMarkedProcesses, listMarkedProcesses } from '../runner/marked-processes.ts';
 import { waitForExit } from '../support/programs.ts';
 import type { Check } from './check.ts';
-import { appendEntry, type Ended, readJournal, type Verdict } from './journal.ts';
+import { appendEntry, type Ended, type JournalFile, readJournal, type Verdict } from './journal.ts';
 
 /** No check needs this long, so one that hangs does not hold up an unattended run for ever. */
 const TIMEOUT_HOURS = 4;
 
 export interface AttemptContext {
+  readonly journalFile: JournalFile;
+  /** The folder for the outputs, which stay on this machine. */
   readonly folder: string;
   /** Names the commit of the checkout, and any uncommitted changes. */
   readonly describeCommit: () => string;
@@ -22,10 +24,10 @@ export interface AttemptContext {
 export async function attemptCheck(
   check: Check,
   commit: string,
-  { folder, describeCommit, interruption }: AttemptContext,
+  { journalFile, folder, describeCommit, interruption }: AttemptContext,
 ): Promise<Ended | null> {
   const { name } = check;
-  const earlier = readJournal(folder).filter(
+  const earlier = readJournal(journalFile).filter(
     (entry) => entry.check === name && entry.event === 'started',
   );
   const log = `logs/${name}.${earlier.length + 1}.log`;
@@ -33,7 +35,7 @@ export async function attemptCheck(
   rmSync(scratch, { recursive: true, force: true });
   for (const path of [scratch, dirname(join(folder, log))]) mkdirSync(path, { recursive: true });
   const marker = randomUUID();
-  appendEntry(folder, { event: 'started', check: name, commit, log, marker });
+  appendEntry(journalFile, { event: 'started', check: name, commit, log, marker });
 
   const startedMs = performance.now();
   const [program = '', ...args] = check.buildCommand(scratch);
@@ -59,7 +61,7 @@ export async function attemptCheck(
     : check.judge({ exit, scratch, output: readFileSync(join(folder, log), 'utf8') });
   const commits = [...new Set([commit, describeCommit()])].join(', changed to ');
   const ended: Ended = { event: 'ended', check: name, commit: commits, log, seconds, ...verdict };
-  appendEntry(folder, ended);
+  appendEntry(journalFile, ended);
   return ended;
 }
 

@@ -1,6 +1,7 @@
 /**
  * Runs the real qualification on the shell scripts `a`, `b` and `c` of the folder in its first argument, so
- * that a test can kill it. The file `commit` names the commit, and `events` records the builds and clean-ups.
+ * that a test can kill it. The files `commit` and `version` name the commit and the release, and `events`
+ * records the builds and clean-ups.
  */
 import { appendFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -26,6 +27,10 @@ const checks = ['a', 'b', 'c'].map(
 process.exitCode = await qualify(
   {
     checks,
+    journalFile: {
+      path: join(folder, 'journal.jsonl'),
+      version: readFileSync(join(folder, 'version'), 'utf8'),
+    },
     defaultFolder: join(folder, 'results'),
     describeCommit: () => readFileSync(join(folder, 'commit'), 'utf8'),
     build: () => record('build'),

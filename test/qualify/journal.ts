@@ -1,15 +1,14 @@
 /**
  * The record of a qualification. Each event is one appended line, so a run that is killed at any moment
- * loses no earlier result.
+ * loses no earlier result. The first line names the release, and the file holds no output of a check.
  */
-import { appendFileSync, existsSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import * as z from 'zod';
 
 const attempt = {
   check: z.string(),
   commit: z.string(),
-  /** The file with the output, relative to the results folder. */
+  /** The file with the output, relative to the results folder of the machine that ran the check. */
   log: z.string(),
 };
 
@@ -32,25 +31,41 @@ export type Started = Extract<Entry, { event: 'started' }>;
 export type Ended = Extract<Entry, { event: 'ended' }>;
 export type Verdict = Pick<Ended, 'result' | 'notes'>;
 
-const FILE = 'journal.jsonl';
+/** The journal of one release. A file that belongs to another release counts as empty. */
+export interface JournalFile {
+  readonly path: string;
+  readonly version: string;
+}
 
-export function readJournal(folder: string): Entry[] {
-  const path = join(folder, FILE);
-  const lines = existsSync(path) ? readFileSync(path, 'utf8').split('\n') : [];
-  return lines.flatMap((line) => {
+function formatHeader({ version }: JournalFile): string {
+  return `${JSON.stringify({ version })}\n`;
+}
+
+/** Returns the text after the header, or null if the file is missing or belongs to another release. */
+function readBody(file: JournalFile): string | null {
+  const text = existsSync(file.path) ? readFileSync(file.path, 'utf8') : '';
+  const header = formatHeader(file);
+  return text.startsWith(header) ? text.slice(header.length) : null;
+}
+
+export function readJournal(file: JournalFile): Entry[] {
+  return (readBody(file) ?? '').split('\n').flatMap((line) => {
     try {
       return entrySchema.parse(JSON.parse(line));
     } catch (error) {
       // A crash of the machine can leave half a line.
       if (error instanceof SyntaxError) return [];
-      throw new Error(`${path} has an unknown entry: use another results folder. It is: ${line}`);
+      throw new Error(`${file.path} has an unknown entry: remove that line. It is: ${line}`);
     }
   });
 }
 
-/** Each entry starts with a line break, so that it is not joined to half a line. */
-export function appendEntry(folder: string, entry: Entry): void {
-  appendFileSync(join(folder, FILE), `\n${JSON.stringify(entry)}`);
+/** The first entry of a release replaces the journal of the previous one. */
+export function appendEntry(file: JournalFile, entry: Entry): void {
+  const body = readBody(file);
+  if (body === null) writeFileSync(file.path, formatHeader(file));
+  const endsInHalfLine = body !== null && body !== '' && !body.endsWith('\n');
+  appendFileSync(file.path, `${endsInHalfLine ? '\n' : ''}${JSON.stringify(entry)}\n`);
 }
 
 /** Returns the result that counts for a check, or null if the check must still run. */

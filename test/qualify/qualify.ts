@@ -3,23 +3,33 @@ import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdirSync, realpathSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
-import { join, resolve } from 'node:path';
+import { basename, join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { selectByWords } from '../runner/names.ts';
 import { type AttemptContext, attemptCheck, cleanUp } from './attempt.ts';
 import type { Check } from './check.ts';
-import { appendEntry, type Entry, findResult, listInterruptions, readJournal } from './journal.ts';
+import {
+  appendEntry,
+  type Entry,
+  findResult,
+  type JournalFile,
+  listInterruptions,
+  readJournal,
+} from './journal.ts';
 import { computeExitCode, formatDuration, formatTable } from './table.ts';
 
 /** The checkout that is being qualified. */
 export interface Subject {
   readonly checks: readonly Check[];
+  /** The journal in the repository, from which a run on any machine continues. */
+  readonly journalFile: JournalFile;
   readonly defaultFolder: string;
   readonly describeCommit: () => string;
   readonly build: () => Promise<unknown>;
 }
 
 type Options = ReturnType<typeof parseOptions>;
+type Storage = Pick<AttemptContext, 'journalFile' | 'folder'>;
 
 /** After this many interruptions, a check may be longer than the runs are, so the others go first. */
 const MAX_INTERRUPTIONS = 2;
@@ -29,10 +39,14 @@ export async function qualify(subject: Subject, args: readonly string[]): Promis
   try {
     const names = subject.checks.map(({ name }) => name);
     const options = parseOptions(args, names);
-    const folder = resolve(options.results ?? subject.defaultFolder);
-    if (!options.table) await runPendingChecks(subject, options, folder);
-    const journal = readJournal(folder);
-    console.log(`\n${formatTable(journal, names)}\nThe results and the logs are in ${folder}.`);
+    const storage = chooseStorage(subject, options);
+    const { journalFile, folder } = storage;
+    if (!options.table) await runPendingChecks(subject, options, storage);
+    const journal = readJournal(journalFile);
+    console.log(`\n${formatTable(journal, names)}`);
+    console.log(
+      `The results of ${journalFile.version} are in ${journalFile.path}, and this machine's logs in ${folder}.`,
+    );
     return computeExitCode(journal, names);
   } catch (error) {
     console.error(error instanceof Error ? error.message : error);
@@ -60,18 +74,33 @@ function parseOptions(args: readonly string[], names: readonly string[]) {
   return { ...values, minutes, selected: selectByWords(names, words) };
 }
 
-async function runPendingChecks(subject: Subject, options: Options, folder: string): Promise<void> {
+/** A trial in a folder of its own leaves the repository's journal alone. */
+function chooseStorage({ journalFile, defaultFolder }: Subject, { results }: Options): Storage {
+  if (results === undefined) return { journalFile, folder: resolve(defaultFolder) };
+  const folder = resolve(results);
+  return {
+    journalFile: { ...journalFile, path: join(folder, basename(journalFile.path)) },
+    folder,
+  };
+}
+
+async function runPendingChecks(
+  subject: Subject,
+  options: Options,
+  storage: Storage,
+): Promise<void> {
+  const { journalFile, folder } = storage;
   const { checks, describeCommit, build } = subject;
   const deadlineMs = performance.now() + options.minutes * 60_000;
   mkdirSync(folder, { recursive: true });
   await lockFolder(folder);
-  const context: AttemptContext = { folder, describeCommit, interruption: catchSignals() };
-  await cleanUpKilledAttempt(checks, readJournal(folder));
-  for (const check of listRequeued(readJournal(folder), options, describeCommit()))
-    appendEntry(folder, { event: 'requeued', check });
+  const context: AttemptContext = { ...storage, describeCommit, interruption: catchSignals() };
+  await cleanUpKilledAttempt(checks, readJournal(journalFile));
+  for (const check of listRequeued(readJournal(journalFile), options, describeCommit()))
+    appendEntry(journalFile, { event: 'requeued', check });
 
   const selected = checks.filter(({ name }) => options.selected.includes(name));
-  const pending = listPending(selected, readJournal(folder));
+  const pending = listPending(selected, readJournal(journalFile));
   const names = checks.map(({ name }) => name);
   let builtCommit: string | null = null;
   for (const [index, check] of pending.entries()) {
@@ -84,7 +113,7 @@ async function runPendingChecks(subject: Subject, options: Options, folder: stri
     const ended = await attemptCheck(check, commit, context);
     if (ended === null) return;
     console.log(`  ${ended.result} after ${formatDuration(ended.seconds)}: ${ended.log}`);
-    writeFileSync(join(folder, 'table.md'), `${formatTable(readJournal(folder), names)}\n`);
+    writeFileSync(join(folder, 'table.md'), `${formatTable(readJournal(journalFile), names)}\n`);
   }
 }
 

@@ -28,7 +28,7 @@ function createCheckout(t: TestContext, scripts: Readonly<Record<string, string>
   const write = (files: Readonly<Record<string, string>>): void => {
     for (const [name, content] of Object.entries(files)) writeFileSync(join(folder, name), content);
   };
-  write({ a: 'true', b: 'true', c: 'true', commit: 'first', ...scripts });
+  write({ a: 'true', b: 'true', c: 'true', commit: 'first', version: '1.0.0', ...scripts });
   const start = (...args: string[]) => {
     write({ events: '', service: '' });
     const argv = [...buildTestProgramArguments('qualify/fake-run.ts'), folder, ...args];
@@ -68,7 +68,7 @@ describe('the qualification', { skip, concurrency: 2 }, () => {
     child.kill('SIGKILL');
     await ended;
     assert.ok(isRunning(service));
-    appendFileSync(join(checkout.folder, 'results/journal.jsonl'), '\n{"event":"end');
+    appendFileSync(join(checkout.folder, 'journal.jsonl'), '{"event":"end');
 
     checkout.write({ b: 'echo after the kill', commit: 'second' });
     const { exit, out, events } = await checkout.run();
@@ -131,6 +131,32 @@ describe('the qualification', { skip, concurrency: 2 }, () => {
     assert.match(out, /^\| a \| passed \| first, changed to second \|.*\n\| b \| passed \|/m);
   });
 
+  it('continues on another machine from the journal alone, which holds no output', async (t) => {
+    const first = createCheckout(t, { a: 'echo private output', b: HANG });
+    const { child, ended } = await first.startUntilHang();
+    child.kill('SIGTERM');
+    await ended;
+    const journal = first.read('journal.jsonl');
+    assert.doesNotMatch(journal, /private output/);
+    assert.ok(!journal.includes(first.folder), journal);
+
+    const { exit, events } = await createCheckout(t, { 'journal.jsonl': journal }).run();
+    assert.deepEqual([exit, events], [0, ['build', 'run b', 'run c']]);
+  });
+
+  it('replaces the journal for a new release, but not for a table or a trial', async (t) => {
+    const checkout = createCheckout(t);
+    await checkout.run('a', 'b');
+    const released = checkout.read('journal.jsonl');
+    checkout.write({ version: '1.1.0' });
+    assert.match((await checkout.run('--table')).out, /0 passed, 3 pending/);
+    assert.equal((await checkout.run(`--results=${join(checkout.folder, 'trial')}`)).exit, 0);
+    assert.equal(checkout.read('journal.jsonl'), released);
+
+    assert.deepEqual((await checkout.run('a')).events, ['build', 'run a']);
+    assert.doesNotMatch(checkout.read('journal.jsonl'), /1\.0\.0|"check":"b"/);
+  });
+
   it('refuses a word that selects nothing', async (t) => {
     const { exit, error } = await createCheckout(t).run('a', 'typo');
     assert.equal(exit, 2);
@@ -140,20 +166,50 @@ describe('the qualification', { skip, concurrency: 2 }, () => {
 
 const lacksGit = spawnSync('git', ['--version']).error !== undefined && 'git is missing';
 
-it('each state of uncommitted changes has its own name', { skip: lacksGit }, (t) => {
+function createRepository(t: TestContext) {
   const { folder, write } = createCheckout(t);
   const git = (...args: string[]): string =>
     execFileSync('git', ['-c', 'user.name=test', '-c', 'user.email=test@example.com', ...args], {
       cwd: folder,
       encoding: 'utf8',
     });
+  /** Commits all files, and returns the commit's short name. */
+  const commitAll = (): string => {
+    git('add', '.');
+    git('commit', '--quiet', '--no-gpg-sign', '--message=change');
+    return git('rev-parse', 'HEAD').slice(0, 8);
+  };
   git('init', '--quiet');
-  git('add', '.');
-  git('commit', '--quiet', '--no-gpg-sign', '--message=first');
+  return {
+    write,
+    commitAll,
+    describe: () => describeCommit(folder, join(folder, 'journal.jsonl')),
+  };
+}
+
+it('each state of uncommitted changes has its own name', { skip: lacksGit }, (t) => {
+  const repository = createRepository(t);
+  const commit = repository.commitAll();
   const names = [{}, { a: 'changed' }, { added: 'one' }, { added: 'two' }].map((files) => {
-    write(files);
-    return describeCommit(folder);
+    repository.write(files);
+    return repository.describe();
   });
-  assert.equal(names[0], git('rev-parse', 'HEAD').slice(0, 8));
+  assert.equal(names[0], commit);
   assert.equal(new Set(names).size, names.length);
+});
+
+it('a new, changed or committed journal leaves the name of the commit as it is', {
+  skip: lacksGit,
+}, (t) => {
+  const repository = createRepository(t);
+  const commit = repository.commitAll();
+  for (const text of ['new', 'changed']) {
+    repository.write({ 'journal.jsonl': text });
+    assert.equal(repository.describe(), commit);
+    repository.commitAll();
+    assert.equal(repository.describe(), commit);
+  }
+  repository.write({ a: 'changed', 'journal.jsonl': 'again' });
+  const fix = repository.commitAll();
+  assert.equal(repository.describe(), fix);
 });
