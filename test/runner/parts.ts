@@ -18,12 +18,53 @@ export interface Part {
 /** The default part, for quick tests that no other part lists. */
 export const PURE = 'pure';
 
+/** Like `pure`, this part needs only Node.js, but its tests cost too much CPU time for the default parts. */
+export const SCENARIOS = 'scenarios';
+
 /** The parts that `npm test` runs by default, in this order. They need only Node.js. */
 export const DEFAULT_PARTS: readonly string[] = [PURE, 'demo', 'http', 'program'];
 
 /** A test file belongs to the part with the longest matching path. */
 export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
-  [PURE, { paths: [''], sharedBy: 2, toleratesLoad: true }],
+  [
+    PURE,
+    {
+      paths: [
+        '',
+        // These files keep the main tests of each CLI command in the default parts.
+        'cli/manifests/inject.test.ts',
+        'cli/rollout/execute.test.ts',
+        'commands/diagnose/diagnose.test.ts',
+      ],
+      sharedBy: 2,
+      toleratesLoad: true,
+    },
+  ],
+  [
+    SCENARIOS,
+    {
+      paths: [
+        // Each of these tests runs a whole command of the optional CLI on a manifest or a fake cluster.
+        'cli/inspection/analyze/',
+        'cli/manifests/',
+        'cli/rollout/',
+        'commands/diagnose/',
+        'released/older-images.test.ts',
+        // These files evaluate every scan of a simulated ensemble for minutes, or hundreds of ensembles.
+        'agent/stop/leader-port-test.test.ts',
+        'quorum/stop/missing-evidence.test.ts',
+        'report/blocked-writes.test.ts',
+        'report/dns-outage.test.ts',
+        'report/failover.test.ts',
+        'report/held-stops.test.ts',
+        'report/member-names.test.ts',
+        'report/moved-pods.test.ts',
+        'report/writers.test.ts',
+      ],
+      sharedBy: 2,
+      toleratesLoad: true,
+    },
+  ],
   [
     'http',
     {

@@ -10,6 +10,7 @@ import {
   PARTS,
   PURE,
   resolveTestPath,
+  SCENARIOS,
 } from './parts.ts';
 import { filterSkips, formatSkips, summarize } from './report.ts';
 
@@ -65,13 +66,27 @@ test('the second run of the default parts includes each file that can skip a tes
   assert.ok(!mayNeedTools('main.test.ts'));
 });
 
-test('no test of the pure part needs a tool, because CI runs that part only without tools', () => {
-  const needingTools = groupFilesByPart()
-    .get(PURE)
-    ?.filter((file) =>
-      /support\/(?:tools|isolated-network)\.ts/.test(readFileSync(resolveTestPath(file), 'utf8')),
+for (const part of [PURE, SCENARIOS]) {
+  test(`no test of the part ${part} needs a tool, because CI runs that part only without tools`, () => {
+    const needingTools = groupFilesByPart()
+      .get(part)
+      ?.filter((file) =>
+        /support\/(?:tools|isolated-network)\.ts/.test(readFileSync(resolveTestPath(file), 'utf8')),
+      );
+    assert.deepEqual(needingTools, []);
+  });
+}
+
+test('a plain npm test covers the sidecar from the socket table to its endpoints', () => {
+  const parts = groupFilesByPart();
+  const files = DEFAULT_PARTS.flatMap((name) => parts.get(name) ?? []);
+  for (const folder of ['sockets', 'links', 'quorum', 'report', 'agent', 'http', 'commands/serve'])
+    assert.ok(
+      files.some((file) => file.startsWith(`${folder}/`)),
+      folder,
     );
-  assert.deepEqual(needingTools, []);
+  for (const file of ['sockets/live.test.ts', 'commands/serve/serve.test.ts', 'demo/demo.test.ts'])
+    assert.ok(files.includes(file), file);
 });
 
 test('files that share a process have no hook that would run for the tests of another file', () => {

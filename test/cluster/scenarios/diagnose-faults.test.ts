@@ -1,5 +1,5 @@
 // The live cases of `diagnose` on an ensemble without a sidecar. Each one tests a source of evidence or runs a repair.
-// `npm test` checks the ranking and the remedies of the other faults, with the folders that ../faults/record.ts has saved.
+// `npm run test:scenarios` checks the ranking and the remedies of the other faults, with the folders that ../faults/record.ts has saved.
 import assert from 'node:assert/strict';
 import { SYMPTOMS_HEADING } from '../../../src/problems/finding-groups.ts';
 import { assertFirstScreen, FIRST_SCREENS } from '../../commands/diagnose/first-screens.ts';
