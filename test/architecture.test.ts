@@ -13,7 +13,7 @@ const MAY_IMPORT = new Map<string, readonly string[]>([
   ['util/pure', []],
   ['problems', ['util/pure']],
   ['model', ['util/pure', 'problems']],
-  ['util', []],
+  ['util', ['util/pure']],
   ['profiles', ['model']],
   ['config', ['model', 'util', 'profiles']],
   ['sockets', ['model', 'util']],

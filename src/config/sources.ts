@@ -1,5 +1,5 @@
 import { parseArgs } from 'node:util';
-import { joinWithAnd } from '../util/terminal.ts';
+import { joinWithAnd } from '../util/pure/lists.ts';
 import { applyDefaultSources } from './default-sources.ts';
 import {
   COMMANDS,

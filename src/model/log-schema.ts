@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { stepsSchema } from './step-schema.ts';
 import type { Immutable } from './vocabulary.ts';
 
 const nonEmpty = z.string('must be a string').trim().min(1, 'must not be empty');
@@ -51,7 +52,7 @@ const rebuildSchema = z
     'must have both quorumCheck and steps, or only before and recovery',
   )
   .describe(
-    "Set this if the repair discards a member's data. `diagnose` then builds the steps that are safe in the ensemble's present state from these parts, and only `explain` prints `remedy`.",
+    "Set this if the repair discards a member's data. `diagnose` then builds the steps that are safe in the ensemble's present state from these parts, and prints them instead of `remedy`.",
   );
 
 export const logSignatureSchema = z.strictObject(
@@ -93,6 +94,11 @@ export const logSignatureSchema = z.strictObject(
     cause: text.describe('Why the server logs this line.'),
     // The remedy of a rebuild contains all of its parts.
     remedy: nonEmpty.max(4_000).describe('How to fix the problem.'),
+    steps: stepsSchema
+      .optional()
+      .describe(
+        'The remedy as a list of steps. If this is set, `diagnose` and `explain` print the steps instead of remedy and rebuild.',
+      ),
     rebuild: rebuildSchema.optional(),
     changesData: flag.describe(
       "Set this to true if the remedy writes, moves or deletes a member's data. `diagnose` then advises checking a recent change first, and withholds the remedy if the cause is not confirmed or if the members share a volume.",

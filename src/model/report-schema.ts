@@ -6,6 +6,7 @@ import { ADDED_LATER, convertToJsonSchema } from './added-fields.ts';
 import { ensembleReportSchema } from './ensemble-schema.ts';
 import { PEER_RESPONSE_KINDS } from './evidence.ts';
 import { LINK_STATES, MESH_INBOUND_MODES, MESH_KINDS } from './link.ts';
+import { stepsSchema } from './step-schema.ts';
 import { CHECK_RESULTS } from './stop-checks.ts';
 import {
   CHECK_STATUSES,
@@ -64,6 +65,11 @@ const finding = z.strictObject({
   evidence: list(text).describe('The sockets or counters that support the finding.'),
   cause: text.describe('The most likely cause.'),
   remedy: text.describe('What to do, with the exact setting if there is one.'),
+  steps: stepsSchema
+    .optional()
+    .describe(
+      'The steps of a remedy that has several, including those for other states of the ensemble. `diagnose` selects among them.',
+    ),
 });
 
 const port = z.strictObject({

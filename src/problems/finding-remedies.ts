@@ -2,8 +2,10 @@
  * The general remedy of each finding, as reports print it and as the runbook shows it. A detector adds to
  * it, or replaces it, only if its evidence allows a more specific step.
  */
+
 import type { FindingCode } from './findings.ts';
 import { fillInRemedy, type RemedyValues } from './remedy.ts';
+import { addRequirement, createStep, type StepAction, type Steps } from './steps.ts';
 
 /** A finding has no entry if it shares the remedy of another one, or if its remedy always depends on the evidence. */
 export const FINDING_REMEDIES = {
@@ -45,8 +47,6 @@ export const FINDING_REMEDIES = {
     "If this lasts longer than a startup or an election, read the server's log (`kubectl logs`, or `quorum-probe diagnose`) and the runbook section for this system.",
   'shard-without-primary':
     "Read the reason in that member's own report, and resolve it there. Do not restart a primary whose data is only in memory.",
-  'data-diverged':
-    'Restart no member and move no data yet. Run `diagnose` again while few clients write, so that it can compare all members.',
   'member-syncing':
     "Wait for the sync, and do not restart any member until it has finished. If the sync keeps starting over, read the syncing member's log, check its disk and raise the sync timeout.",
   'marked-down': "Enable gossip again with the system's own tools, or restart this member first.",
@@ -121,10 +121,6 @@ export const FINDING_REMEDIES = {
     'Give all servers the same members (SETTING), and all quorum-probe sidecars the same `--members`.',
   'configured-voters-differ':
     "If the server's list is correct, update `--replicas`, `--members` or `--observers`. Otherwise, change the servers' member list by one voter at a time (deploy/OPERATIONS.md#resizing).",
-  'stale-peer-address':
-    "Compare the addresses with the output of `kubectl get pod -o wide`. Restart this member's server if it keeps using an old address that is not stored on its volume (NOTE), or correct `--members`. If this member is in the quorum, first check that the quorum can tolerate a failure.",
-  'certificate-expiring':
-    'Renew the certificate now. With cert-manager, `kubectl describe certificate` shows why the renewal fails. Many servers load a certificate only at startup, so restart them one at a time afterwards. While there is a quorum, `quorum-probe rollout --restart` does that.',
   'stop-unsafe':
     'Wait if a recovery is running. Otherwise repair the other members or add one. The hold and `rollout` do not let this member stop until then.',
   'server-status-unknown':
@@ -150,3 +146,68 @@ export function formatFindingRemedy(
 ): string {
   return fillInRemedy(FINDING_REMEDIES[code], values);
 }
+
+/** The remedies that have several steps, or that depend on the quorum. A report has their steps beside their text. */
+export const FINDING_STEPS = {
+  'data-diverged': [
+    createStep(
+      'check',
+      'Restart no member and move no data yet. Run `diagnose` again while few clients write, so that it can compare all members.',
+      { requires: ['quorum'] },
+    ),
+    ...addRequirement('no-quorum', [
+      createStep('back-up', 'Back up the data of all members, and move none of it yet.'),
+      createStep(
+        'return-members',
+        'Bring back the failed members with their volumes, and then run `diagnose` again.',
+      ),
+    ]),
+  ],
+  'stale-peer-address': [
+    createStep(
+      'check',
+      'Compare the addresses with the output of `kubectl get pod -o wide`, and correct `--members` if it is wrong.',
+    ),
+    createStep(
+      'restart',
+      "If this member's server keeps using an old address that is not stored on its volume (NOTE), restart only that server, with its volume.",
+    ),
+    createStep(
+      'note',
+      'Before you restart a member that votes, check that the quorum can tolerate a failure.',
+      { requires: ['quorum'] },
+    ),
+  ],
+  'certificate-expiring': [
+    createStep(
+      'change-setting',
+      'Renew the certificate now. With cert-manager, `kubectl describe certificate` shows why the renewal fails.',
+    ),
+    createStep(
+      'restart',
+      'Many servers load a certificate only at startup, so restart {pods} afterwards, one at a time and with their volumes.',
+    ),
+    createStep('note', '`quorum-probe rollout --restart` does that.', { requires: ['quorum'] }),
+  ],
+} satisfies Partial<Record<FindingCode, Steps>>;
+
+/** The kind of step of each finding whose remedy is one step that changes something. The other ones are checks. */
+export const ACTION_BY_FINDING: Readonly<Record<string, StepAction>> = {
+  'multiple-writers': 'back-up',
+  'accepts-writes-alone': 'back-up',
+  'loopback-only-listener': 'change-setting',
+  'listener-address-mismatch': 'change-setting',
+  'client-port-loopback': 'configure',
+  'mesh-loopback-delivery': 'configure',
+  'mesh-path-failed': 'configure',
+  'election-port-blocked': 'configure',
+  'bootstrap-unpublished': 'configure',
+  'port-in-no-service': 'configure',
+  'mtu-black-hole': 'configure',
+  'member-list-mismatch': 'configure',
+  'peer-sidecars-unreachable': 'configure',
+  'duplicate-leader': 'restart',
+  'split-brain-risk': 'restart',
+  'marked-down': 'restart',
+  'accept-queue-backlog': 'restart',
+} satisfies Partial<Record<FindingCode, StepAction>>;

@@ -9,8 +9,8 @@ export const AMBIENT_TUNNEL_PORT = 15_008;
 export const AMBIENT_TUNNEL_ADVICE = `In Istio's ambient mode, the traffic between the members arrives on port ${AMBIENT_TUNNEL_PORT} (HBONE) instead of its original port, so the network must allow port ${AMBIENT_TUNNEL_PORT}.`;
 
 /**
- * Suggestions for a fault whose cause is unknown, by kind of resource. Each is a whole sentence, so
- * that `diagnose` can remove it if no such resource applies.
+ * Suggestions for a fault whose cause is unknown, by kind of resource. Each is a step of its own, so
+ * that `diagnose` can leave it out if no such resource applies.
  */
 export const MESH_HINT_BY_KIND = {
   AuthorizationPolicy:

@@ -37,8 +37,6 @@ export type ProblemTrait =
   | 'rollout-risk'
   /** The remedy moves or edits files on a member's volume. */
   | 'changes-files'
-  /** The remedy changes the pod template, and then replaces the failing pods. */
-  | 'changes-template'
   /** The remedy deletes pods or lets missing ones start, so that members without a volume start without data. */
   | 'starts-new-pods'
   /** The problem names a change that preceded the failure, and not the fault itself. */

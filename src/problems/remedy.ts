@@ -22,11 +22,3 @@ export function fillInRemedy(remedy: string, values: RemedyValues = {}): string 
 export function referToProcedure(guide: string | undefined): string {
   return `follow the system's own procedure${guide === undefined ? '' : ` (${guide})`}`;
 }
-
-/** Follows a fix to the pod template, because the StatefulSet controller does not replace an unready pod. */
-export const REPLACE_POD_ADVICE =
-  'After a change to the template, delete the failing pods one at a time, lowest ordinal first, and wait until each has rejoined.';
-
-/** Starts the remedy that replaces a risky one while its cause is only suspected. */
-export const UNCONFIRMED_ADVICE =
-  'Restart no member and change no file yet, because this cause is not confirmed.';

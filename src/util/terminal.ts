@@ -1,3 +1,4 @@
+import { joinWithAnd } from './pure/lists.ts';
 import { wrapTextToWidth, wrapWithIndent } from './text-layout.ts';
 import { maskUrlPasswords } from './url-passwords.ts';
 
@@ -184,12 +185,6 @@ function formatRecord(
 }
 
 const NO_BREAK = '\u00a0';
-
-/** Joins names for a sentence: `a`, `a and b`, `a, b and c`. */
-export function joinWithAnd(names: readonly string[]): string {
-  if (names.length < 2) return names[0] ?? '';
-  return `${names.slice(0, -1).join(', ')} and ${names.at(-1) ?? ''}`;
-}
 
 /** Describes the other members: a single name, "both others" or "all 4 others". */
 export function describeOtherMembers(names: readonly string[]): string {

@@ -86,7 +86,7 @@ test('every code that the source can print is listed and has a wrapped entry', a
     const { stdout, exitCode } = await run(['explain', code], '60');
     assert.equal(exitCode, 0, code);
     assert.ok(stdout.startsWith(`${code}\n\n`), code);
-    assert.match(stdout, /^(?:Do|See): /m, code);
+    assert.match(stdout, /^(?:Do|See):\s/m, code);
     assert.doesNotMatch(stdout, /\*\*|\]\(|```|<\/|&(?:amp|quot|lt|#39);/, code);
     const tooLong = stdout
       .split('\n')

@@ -34,8 +34,10 @@ for (const name of [
 ]) {
   test(`the runbook section for ${name} gives the meaning and then the action`, () => {
     const { text } = getSection(name);
-    assert.match(text, /^\n[A-Z`][^\n]+(\n[^\n]+)*\n\n\*\*Do:\*\* \S/);
-    const fields = [...text.matchAll(/^\*\*([A-Z][^*]*?):?\*\* /gm)].map(([, field]) => field);
+    assert.match(text, /^\n[A-Z`][^\n]+(\n[^\n]+)*\n\n\*\*Do:\*\*(?: \S|\n1\. )/);
+    const fields = [...text.matchAll(/^\*\*([A-Z][^*]*?)(?::?\*\* |:\*\*$)/gm)].map(
+      ([, field]) => field,
+    );
     assert.deepEqual(fields, ['Do', 'Caveat'].slice(0, fields.length));
   });
 }

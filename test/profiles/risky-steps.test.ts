@@ -43,7 +43,7 @@ const REDIS_REPAIRS = 'test/lab/scenarios/redis-repairs.long.test.ts';
 
 const TESTED_STEPS: readonly TestedStep[] = [
   {
-    step: /^move version-2/,
+    step: /^move version-2/i,
     printedIn: [
       'src/profiles/zookeeper.ts',
       'src/profiles/logs/zookeeper.ts',
@@ -58,11 +58,11 @@ const TESTED_STEPS: readonly TestedStep[] = [
   // Only a profile with `discardData` gets this step. The drill starts such a member without a quorum.
   {
     step: /^bind one new volume/,
-    printedIn: ['src/cli/inspection/analyze/repair-state.ts'],
+    printedIn: ['src/cli/inspection/analyze/fit-remedies.ts'],
     runBy: { [DRILLS]: "moveToBackup(deployment, pod, 'version-2')" },
   },
   {
-    step: /^move its data directory|member remove|state=existing/,
+    step: /^Move the data directory|member remove|state=existing/,
     printedIn: ['src/profiles/logs/etcd.ts'],
     runBy: { [DRILLS]: 'ETCD_INITIAL_CLUSTER_STATE=existing' },
   },
@@ -125,6 +125,7 @@ const HARMLESS_PHRASES = [
   'restore a snapshot into a new cluster',
   'Register a new member with etcdctl member add before you start it',
   'Move only that empty file to a backup folder',
+  'print each copy with zkTxnLogToolkit.sh',
   'delete only the claims that are Pending',
   'its replicas then delete their keys',
   // Without an option, the command waits until the replica has all writes of its running master.

@@ -1041,3 +1041,9 @@
   do: If a script looks for `corrupt-commit-log`, add the new code.
   gone: []
   after: 0.9.0
+- what: "The `commands` of a cause in `diagnose -o json` now include OnDelete and the deletion of failing pods after a manual correction. A command that was only part of the text of `remedy` is now in `commands`."
+  wasWrong: A corrected Secret did not end an outage, because no restart was advised, and a change of etcd's template restarted the member with the only copy.
+  why: A remedy is now a list of steps, which `steps` shows in order.
+  do: If a script runs `commands`, let it first check that `steps` has no earlier step without a command.
+  gone: []
+  after: 0.9.0

@@ -1,17 +1,21 @@
 import { REFUSAL_REMEDIES } from '../../../src/cli/rollout/refusal-remedies.ts';
+import { renderRemedyMarkdown } from '../../../src/http/runbook/steps-markdown.ts';
 import { CAUSE_REMEDIES } from '../../../src/problems/cause-remedies.ts';
-import { FINDING_REMEDIES } from '../../../src/problems/finding-remedies.ts';
+import { FINDING_REMEDIES, FINDING_STEPS } from '../../../src/problems/finding-remedies.ts';
 import { OUTAGE_REMEDIES } from '../../../src/problems/outage-reasons.ts';
+import { formatPolicyCommand } from '../../../src/problems/policy-command.ts';
 import { type RemedyValues, replacePlaceholders } from '../../../src/problems/remedy.ts';
+import { createStep, type Steps } from '../../../src/problems/steps.ts';
 import { PROFILES } from '../../../src/profiles/index.ts';
 import { SYSTEM_OUTAGE_REMEDIES } from '../../../src/profiles/outage-remedies.ts';
 
 /** The remedies that the program prints, by the heading of their entry in the runbook. */
-const REMEDIES: Readonly<Record<string, string>> = {
+const REMEDIES: Readonly<Record<string, string | Steps>> = {
   ...OUTAGE_REMEDIES,
   ...SYSTEM_OUTAGE_REMEDIES,
   'connections-refused': FINDING_REMEDIES['server-rejects-connections'],
   ...FINDING_REMEDIES,
+  ...FINDING_STEPS,
   ...CAUSE_REMEDIES,
   ...REFUSAL_REMEDIES,
 };
@@ -26,8 +30,10 @@ const RUNBOOK_VALUES: RemedyValues = {
   EVICTIONS: 'the number in the message',
   PEER_PORTS: 'peer ports',
   PORT_NAME: 'client port',
+  RESTART_COMMAND: 'quorum-probe rollout statefulset/NAME --restart',
   REJOIN_PRIMARY: PROFILES.get('redis-sentinel')?.advice.rejoinPrimary ?? null,
   STATS_COMMAND: 'the last command below',
+  UPDATE_COMMAND: formatPolicyCommand('OPTIONS'),
 };
 
 function renderRemedy(remedy: string): string {
@@ -36,7 +42,7 @@ function renderRemedy(remedy: string): string {
     .replace(/(?<=runbook section )Quorum\w+/g, (alert) => `[${alert}](#${alert.toLowerCase()})`);
 }
 
-/** Writes each remedy into the line of its runbook entry that starts with "**Do:**", and keeps all other lines. */
+/** Writes each remedy into the line of its runbook entry that starts with "**Do:**" and the list below it, and keeps all other lines. */
 export function replaceRemedies(runbook: string, remedies = REMEDIES): string {
   const lines = runbook.split('\n');
   for (const [code, remedy] of Object.entries(remedies)) {
@@ -46,7 +52,16 @@ export function replaceRemedies(runbook: string, remedies = REMEDIES): string {
       throw new Error(
         `RUNBOOK.md needs an entry "### ${code}" with a line that starts with "**Do:**"`,
       );
-    lines[next] = `**Do:** ${renderRemedy(remedy)}`;
+    const steps = typeof remedy === 'string' ? [createStep('check', remedy)] : remedy;
+    const withCommands = steps.map((step) => ({
+      ...step,
+      commands: step.commands?.map((one) => replacePlaceholders(one, RUNBOOK_VALUES)),
+    }));
+    const end = lines.findIndex((line, index) => index > next && !/^(?:\d+\. | {3})/.test(line));
+    const rendered = renderRemedyMarkdown(withCommands, code, renderRemedy).split('\n');
+    // A sentence directly below a list would continue its last item.
+    const gap = rendered.length > 1 && lines[end] !== '' ? [''] : [];
+    lines.splice(next, (end < 0 ? lines.length : end) - next, ...rendered, ...gap);
   }
   return lines.join('\n');
 }

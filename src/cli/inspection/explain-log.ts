@@ -1,11 +1,15 @@
 import { describeFileError, UsageError } from '../../config/usage-error.ts';
 import type { Profile } from '../../model/profile.ts';
+import { createGeneralState } from '../../problems/repair-state.ts';
+import { selectSteps } from '../../problems/select-steps.ts';
+import { createStep } from '../../problems/steps.ts';
 import { DEFAULT_PROFILE } from '../../profiles/index.ts';
 import { CLIENT_LOG_ADVICE } from '../../profiles/logs/detection.ts';
 import { ZTUNNEL_SIGNATURES } from '../../profiles/logs/ztunnel.ts';
 import { getErrorCode } from '../../util/pure/errors.ts';
+import { joinWithAnd } from '../../util/pure/lists.ts';
 import { openInput } from '../../util/regular-file.ts';
-import { joinWithAnd, sanitizeLine } from '../../util/terminal.ts';
+import { sanitizeLine } from '../../util/terminal.ts';
 import { describeLogLevel } from '../logs/detect-system.ts';
 import { decodeLogInput } from '../logs/input.ts';
 import { reportsFailure, summarizeMessage } from '../logs/notable-messages.ts';
@@ -25,6 +29,7 @@ import {
 } from './analyze/causes/log-causes.ts';
 import { listLogNotes } from './analyze/log-notes.ts';
 import type { DiagnosedProblem, EnsembleDiagnosis } from './analyze/schema.ts';
+import { type ReportedProblem, reportProblem } from './analyze/schema.ts';
 
 const PROFILE_SOURCES: Readonly<Record<SystemChoice['by'], string>> = {
   given: '--profile',
@@ -141,7 +146,7 @@ function explainServers({
     causes: [
       ...causes.map((cause) => ({ ...cause, follows: cause.follows && cause !== first })),
       ...listLogNotes(servers),
-    ],
+    ].map(reportWithoutCluster),
     gaps:
       ignoredContainers.length === 0
         ? []
@@ -157,6 +162,13 @@ function selectRecurringFault(server: ServerLog): ServerLog {
   const { signature, lines } = server.recurring;
   const title = `a fault has ended, but it keeps returning: ${signature.title}`;
   return { ...server, match: { signature: { ...signature, title, advisory: true }, lines } };
+}
+
+/** A log shows nothing about the other members, so the steps name no pods to keep or to delete. */
+function reportWithoutCluster(cause: DiagnosedProblem): ReportedProblem {
+  const state = { ...createGeneralState(cause.code, 'unknown'), affected: cause.members };
+  const isSideUnknown = cause.certainty === 'suspected';
+  return reportProblem({ ...cause, steps: selectSteps(cause.steps, { ...state, isSideUnknown }) });
 }
 
 /** Merges the known errors of each system separately, because the remedies for one code differ. */
@@ -182,8 +194,8 @@ function explainKnownError(
   const appliesToAnySystem = ZTUNNEL_SIGNATURES.some(({ code }) => code === explanation.code);
   const isUncertain = system.by === 'assumed' || system.by === 'guessed';
   if (!isUncertain || appliesToAnySystem) return [explanation];
-  const remedy = `This advice applies only if ${system.title} wrote the log. ${explanation.remedy}`;
-  return [{ ...explanation, certainty: 'suspected', remedy }];
+  const caveat = createStep('note', `This advice applies only if ${system.title} wrote the log.`);
+  return [{ ...explanation, certainty: 'suspected', steps: [caveat, ...explanation.steps] }];
 }
 
 /** Orders the servers so that a merged problem gets the severity of its worst error. */
@@ -211,8 +223,12 @@ function explainScriptExit({ name, tail = [], hasOnlyErrors, isUp }: ServerLog):
       title: `the start script probably exits with "${line}"`,
       summary: `The output ends before the server has started, with this message: ${line}`,
       cause: 'The message is probably the reason why the start script has ended.',
-      remedy:
-        "Find the quoted message in the container's script, and check the file, certificate or setting that the script tests there.",
+      steps: [
+        createStep(
+          'check',
+          "Find the quoted message in the container's script, and check the file, certificate or setting that the script tests there.",
+        ),
+      ],
       evidence: tail,
     },
   ];

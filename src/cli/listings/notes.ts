@@ -3,7 +3,7 @@ import { isPeerPort, type Profile } from '../../model/profile.ts';
 import type { SocketListingSummary } from '../../model/report.ts';
 import type { SocketScanCompleteness } from '../../model/socket.ts';
 import { findMostFrequent } from '../../util/pure/collections.ts';
-import { joinWithAnd } from '../../util/terminal.ts';
+import { joinWithAnd } from '../../util/pure/lists.ts';
 import type { IncompleteOutputReason } from './contradictions.ts';
 import type { SocketListCompleteness } from './coverage.ts';
 import { type SocketToolName, SUPPORTED_FORMATS } from './formats.ts';

@@ -3,7 +3,7 @@
 import { isAboutData } from '../../model/stop-checks.ts';
 import type { RolloutRisk } from '../../problems/rollout-risks.ts';
 import { assessStop } from '../../quorum/stop/assess-stop.ts';
-import { joinWithAnd } from '../../util/terminal.ts';
+import { joinWithAnd } from '../../util/pure/lists.ts';
 import type { Refusal } from './refusals.ts';
 import { isAccepted } from './risks.ts';
 import { isLeftOut, type RolloutPodSelection } from './selection.ts';

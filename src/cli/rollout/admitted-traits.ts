@@ -1,5 +1,6 @@
 /** Describes what admission can change in a pod without a change of the pod's revision. */
-import { joinWithAnd, sanitizeLine } from '../../util/terminal.ts';
+import { joinWithAnd } from '../../util/pure/lists.ts';
+import { sanitizeLine } from '../../util/terminal.ts';
 import type { PodObject } from '../kubernetes/objects.ts';
 import { isQuorumProbeContainer, listLongRunningContainers } from '../kubernetes/pods.ts';
 

@@ -1,4 +1,5 @@
 /** Answers `rollout --may-stop`: whether one pod may be evicted now, for example by a node drain. */
+import { joinStepsWithCommands } from '../../problems/steps.ts';
 import { consultSidecar } from './consult-sidecar.ts';
 import {
   POLL_INTERVAL_MS,
@@ -92,7 +93,7 @@ function findDoubt({ rejoinRisks, pods }: RolloutState, options: RolloutOptions)
     : rejoinRisks.find(({ risk, isCertain }) => isCertain && !isAccepted(options, risk));
   if (found !== undefined) {
     const { cause, risk } = found;
-    return `a restarted member may not rejoin, because ${cause.headline}. ${cause.remedy} To continue anyway, ${offerRisks(risk)}.`;
+    return `a restarted member may not rejoin, because ${cause.headline}. ${joinStepsWithCommands(cause.steps)} To continue anyway, ${offerRisks(risk)}.`;
   }
   const unread = listPodsWithUnreadStatus(pods);
   return unread.length === 0 || isAccepted(options, 'status-unreadable')

@@ -1,8 +1,9 @@
 /** Finds the situations in which waiting cannot help, so that `rollout` stops at once. */
 
 import type { RolloutRisk } from '../../problems/rollout-risks.ts';
+import { joinStepsWithCommands } from '../../problems/steps.ts';
+import { joinWithAnd } from '../../util/pure/lists.ts';
 import { quoteShellArgument } from '../../util/pure/shell.ts';
-import { joinWithAnd } from '../../util/terminal.ts';
 import type { DiagnosedProblem } from '../inspection/analyze/schema.ts';
 import { formatRefusalRemedy } from './refusal-remedies.ts';
 import { findCreationBlocker, lacksJoinEvidence } from './revision-guard.ts';
@@ -135,8 +136,8 @@ export function explainBlockedRepair({ name }: RolloutPod): Refusal {
   };
 }
 
-function describeCause({ summary, cause, remedy }: DiagnosedProblem): string {
-  return `${summary} ${cause} ${remedy}`;
+function describeCause({ summary, cause, steps }: DiagnosedProblem): string {
+  return `${summary} ${cause} ${joinStepsWithCommands(steps)}`;
 }
 
 function checkStandalone(

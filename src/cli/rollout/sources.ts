@@ -1,8 +1,9 @@
 /** Lists the sources of an inspection's evidence, so that `rollout` can tell when it has lost one. */
+
 import { isReadable } from '../../model/server-status.ts';
 import type { RolloutRisk } from '../../problems/rollout-risks.ts';
 import { groupBy } from '../../util/pure/collections.ts';
-import { joinWithAnd } from '../../util/terminal.ts';
+import { joinWithAnd } from '../../util/pure/lists.ts';
 import type { CollectedEnsembleData, CollectedPod } from '../inspection/collect/collection.ts';
 import { removeServerStatus } from '../inspection/decode.ts';
 import type { EnsembleInspectionResult } from '../inspection/inspect.ts';

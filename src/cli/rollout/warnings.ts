@@ -1,8 +1,9 @@
 /** The warnings that `rollout` prints. None of them affects which pod is evicted, or when. */
 
 import { type CheckOutcome, joinReasons } from '../../model/stop-checks.ts';
+import { joinStepsWithCommands } from '../../problems/steps.ts';
 import { formatDuration } from '../../util/pure/duration.ts';
-import { joinWithAnd } from '../../util/terminal.ts';
+import { joinWithAnd } from '../../util/pure/lists.ts';
 import { isWarningOrCritical } from '../inspection/analyze/ranking.ts';
 import { joinSummary } from '../inspection/analyze/summary.ts';
 import { lacksJoinEvidence } from './revision-guard.ts';
@@ -41,7 +42,10 @@ export function warnAboutRejoining({ causes, rejoinRisks, unreadKinds }: Rollout
   const warnings = [
     ...rejoinRisks.map(({ cause }) => cause),
     ...causes.filter(({ code }) => code === 'policies-not-checked'),
-  ].map(({ code, headline, remedy }) => `Warning: ${headline} (${code}). ${remedy}`);
+  ].map(
+    ({ code, headline, steps }) =>
+      `Warning: ${headline} (${code}). ${joinStepsWithCommands(steps)}`,
+  );
   return unreadKinds === undefined
     ? warnings
     : [
@@ -59,7 +63,7 @@ export function warnAboutSlowElection(
   if (!pod.isLeader || cause === undefined) return null;
   // The remedy for a sidecar proxy contains a whole manifest, which is too long for a warning.
   const remedy = facts.mesh?.ambient
-    ? cause.remedy
+    ? joinStepsWithCommands(cause.steps)
     : 'Run quorum-probe explain slow-elections for the remedy.';
   return `Warning: evicting the leader ${pod.name} can stop writes for 20 to 60 s, because the mesh proxies do not retry connections to a new leader (slow-elections). ${remedy}`;
 }
@@ -77,10 +81,11 @@ export function describeSidecarsOfNewPods(first: RolloutState, { pods }: Rollout
 export function adviseOnPendingPods({ causes }: RolloutState): string[] {
   return causes
     .filter(({ code }) => code === 'pod-unschedulable')
-    .map(({ members, cause, remedy, commands = [] }) =>
-      [`No node has accepted ${joinWithAnd(members)} yet. ${cause} ${remedy}`, ...commands].join(
-        '\n  ',
-      ),
+    .map(({ members, cause, steps }) =>
+      [
+        `No node has accepted ${joinWithAnd(members)} yet. ${cause}`,
+        ...steps.flatMap(({ text, commands = [] }) => [text, ...commands]),
+      ].join('\n  '),
     );
 }
 

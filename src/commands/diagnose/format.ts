@@ -9,18 +9,24 @@ import type {
 } from '../../cli/inspection/analyze/schema.ts';
 import { SYMPTOMS_HEADING } from '../../problems/finding-groups.ts';
 import { hasTrait } from '../../problems/findings.ts';
+import {
+  createStep,
+  joinStepsWithCommands,
+  mergeNotes,
+  removeCommands,
+} from '../../problems/steps.ts';
 import { groupBy } from '../../util/pure/collections.ts';
+import { joinWithAnd } from '../../util/pure/lists.ts';
 import {
   applyStyle,
   formatTable,
-  joinWithAnd,
   type Style,
   sanitizeLine,
   type TerminalFormat,
 } from '../../util/terminal.ts';
 import { wrapTextToWidth, wrapWithIndent } from '../../util/text-layout.ts';
 import { formatConnectionMatrices } from '../shared/ensemble-table.ts';
-import { formatFindingParts } from '../shared/format-finding.ts';
+import { formatFindingParts, formatSteps } from '../shared/format-finding.ts';
 
 const HEALTH_LABELS: Readonly<Record<Health, readonly [string, Style]>> = {
   healthy: ['HEALTHY', 'green'],
@@ -73,17 +79,17 @@ export function formatDiagnosis(diagnosis: EnsembleDiagnosis, form: TerminalForm
     diagnosis.health === 'healthy' || members.length === 0 ? undefined : selectPlan(causes);
   const applyPlan = (cause: DiagnosedProblem, index: number): DiagnosedProblem => {
     if (plan === undefined) return cause;
+    if (index === 0) return plan;
     const deferral = `Resolve ${plan.code} first, and run diagnose again.`;
-    const remedy = cause.independent
-      ? `${deferral} If this cause remains: ${cause.remedy}`
-      : deferral;
-    return index === 0 ? plan : { ...cause, remedy, commands: [] };
+    // Only the first cause has commands, because the steps for different causes can undo each other.
+    const steps = cause.independent
+      ? [createStep('note', `${deferral} If this cause remains:`), ...removeCommands(cause.steps)]
+      : [createStep('check', deferral)];
+    return { ...cause, steps: mergeNotes(steps) };
   };
   const details = main
     .map(applyPlan)
-    .map((cause) =>
-      formatCause(cause, isChange(cause) ? MAX_EVIDENCE_ROWS : maxRows, cause === plan, form),
-    );
+    .map((cause) => formatCause(cause, isChange(cause) ? MAX_EVIDENCE_ROWS : maxRows, form));
   const blocks = [
     // The first line is never wrapped, because scripts read it on its own.
     [formatHealthSummaryLine(diagnosis, form).trimEnd()],
@@ -102,10 +108,10 @@ export function formatDiagnosis(diagnosis: EnsembleDiagnosis, form: TerminalForm
       : formatConnectionMatrices(ensemble, form).map((block) => block.split('\n'))),
     ...list(
       'For information:',
-      notes.map(({ code, summary, remedy }) =>
+      notes.map(({ code, summary, steps }) =>
         plan !== undefined || hasTrait(code, 'needs-no-action')
           ? `${code}: ${summary}`
-          : `${code}: ${summary} ${remedy}`,
+          : `${code}: ${summary} ${joinStepsWithCommands(steps)}`,
       ),
     ),
     ...list('Data that could not be collected:', mergeMissingDataMessages(gaps, members)),
@@ -180,35 +186,27 @@ function formatHeader(
   return wrapTextToWidth(sanitize(text), width);
 }
 
-/** The lines of the first screen that remain for the first cause, below the summary and an empty line. */
-const FIRST_CAUSE_LINES = 10;
 const MAX_PROOF_ROWS = 3;
 
-function formatCause(
-  cause: DiagnosedProblem,
-  maxRows: number,
-  isPlan: boolean,
-  form: TerminalFormat,
-): string[] {
-  const texts = {
-    summary: sanitize(cause.summary),
-    cause: sanitize(cause.cause),
-    remedy: sanitize(cause.remedy),
-  };
+/** The proof and the steps precede the general explanation, so that they are on the first screen. */
+function formatCause(cause: DiagnosedProblem, maxRows: number, form: TerminalFormat): string[] {
+  const texts = { summary: sanitize(cause.summary), cause: sanitize(cause.cause) };
+  const steps = cause.steps.map(({ text, commands }) => ({
+    text: sanitize(text),
+    commands: commands?.map(sanitize),
+  }));
   const more = cause.evidence.length - maxRows;
   const rows = [...cause.evidence.slice(0, maxRows), ...(more > 0 ? [`and ${more} more`] : [])].map(
     (row) => applyStyle(`  | ${sanitize(row)}`, form, 'dim'),
   );
-  const { heading, explanation, remedy } = formatFindingParts({ ...cause, ...texts }, form);
-  // Commands are never wrapped, so that they can be pasted.
-  const steps = [...remedy, ...(cause.commands ?? []).map((line) => `          ${sanitize(line)}`)];
-  const proof = rows.slice(0, countProofRows(cause.evidence));
-  const usual = [...heading, ...explanation, ...steps, ...proof];
-  const fits = !isPlan || usual.length <= FIRST_CAUSE_LINES;
-  // On a full first screen, the proof takes the place of the general explanation.
+  const { heading, explanation } = formatFindingParts({ ...cause, ...texts }, form);
+  const proofCount = countProofRows(cause.evidence);
   return [
-    ...(fits ? usual : [...heading, ...proof, ...steps, ...explanation]),
-    ...rows.slice(proof.length),
+    ...heading,
+    ...rows.slice(0, proofCount),
+    ...formatSteps(steps, form),
+    ...explanation,
+    ...rows.slice(proofCount),
   ];
 }
 

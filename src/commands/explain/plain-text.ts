@@ -17,7 +17,10 @@ const converter = new Marked({
     list({ items, ordered, start }) {
       const lines = items.map(({ tokens }, index) => {
         const marker = ordered ? `${Number(start) + index}. ` : '- ';
-        const text = this.parser.parse(tokens).replace(/^\n+|\n+$/g, '');
+        const text = this.parser
+          .parse(tokens)
+          .replace(/^\n+|\n+$/g, '')
+          .replace(/\n+\t/g, `\n${CODE_MARK}  `);
         return marker + text.replace(/\n(?=[^\n\t])/g, `\n${' '.repeat(marker.length)}`);
       });
       return `\n${lines.join('\n')}\n\n`;

@@ -1,4 +1,5 @@
 import type { Finding } from '../../model/report.ts';
+import type { Step } from '../../problems/steps.ts';
 import { applyStyle, type Style, type TerminalFormat } from '../../util/terminal.ts';
 import { wrapTextToWidth, wrapWithIndent } from '../../util/text-layout.ts';
 
@@ -14,30 +15,51 @@ const SEVERITY_STYLE: Readonly<Record<Finding['severity'], Style>> = {
  */
 const NARROW_COLUMNS = 70;
 
-type PrintedFinding = Omit<Finding, 'code' | 'evidence'> & { readonly code: string };
+type PrintedFinding = Pick<Finding, 'severity' | 'certainty' | 'summary' | 'cause'> & {
+  readonly code: string;
+};
 
 /** Formats the summary, cause and remedy of a finding. */
-export function formatFinding(finding: PrintedFinding, form: TerminalFormat): readonly string[] {
-  const { heading, explanation, remedy } = formatFindingParts(finding, form);
-  return [...heading, ...explanation, ...remedy];
+export function formatFinding(finding: Finding, form: TerminalFormat): readonly string[] {
+  const { heading, explanation } = formatFindingParts(finding, form);
+  return [...heading, ...explanation, ...formatSteps([{ text: finding.remedy }], form)];
 }
 
 export function formatFindingParts(
   finding: PrintedFinding,
   form: TerminalFormat,
-): Readonly<Record<'heading' | 'explanation' | 'remedy', readonly string[]>> {
+): Readonly<Record<'heading' | 'explanation', readonly string[]>> {
   const style = SEVERITY_STYLE[finding.severity];
   const certainty = finding.certainty === 'suspected' ? ', suspected' : '';
-  const text = (label: string, body: string): readonly string[] =>
-    form.width < NARROW_COLUMNS
-      ? wrapWithIndent(`  ${label}: `, '    ', body, form.width)
-      : wrapWithIndent(`  ${label.padEnd(8)}`, ' '.repeat(10), body, form.width);
+  const { label, indent } = getColumns('cause', form);
   return {
     heading: [
       applyStyle(`${finding.code} (${finding.severity}${certainty})`, form, 'bold', style),
       ...wrapTextToWidth(finding.summary, form.width - 2).map((line) => `  ${line}`),
     ],
-    explanation: finding.severity === 'info' ? [] : text('cause', finding.cause),
-    remedy: text('do', finding.remedy),
+    explanation:
+      finding.severity === 'info' ? [] : wrapWithIndent(label, indent, finding.cause, form.width),
   };
+}
+
+/** Formats a remedy. Several steps are numbered, and a command is never wrapped, so that it can be pasted. */
+export function formatSteps(
+  steps: readonly Pick<Step, 'text' | 'commands'>[],
+  form: TerminalFormat,
+): string[] {
+  const { label, indent } = getColumns('do', form);
+  return steps.flatMap(({ text, commands = [] }, index) => {
+    const number = steps.length > 1 ? `${index + 1}. ` : '';
+    const margin = indent + ' '.repeat(number.length);
+    return [
+      ...wrapWithIndent((index === 0 ? label : indent) + number, margin, text, form.width),
+      ...commands.map((command) => `${margin}  ${command}`),
+    ];
+  });
+}
+
+function getColumns(name: string, { width }: TerminalFormat): Record<'label' | 'indent', string> {
+  return width < NARROW_COLUMNS
+    ? { label: `  ${name}: `, indent: '    ' }
+    : { label: `  ${name.padEnd(8)}`, indent: ' '.repeat(10) };
 }

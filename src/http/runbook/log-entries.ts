@@ -1,7 +1,9 @@
 import type { LogSignature } from '../../model/log-schema.ts';
 import type { Profile } from '../../model/profile.ts';
+import { readSignatureSteps } from '../../report/text-remedies.ts';
 import { groupBy } from '../../util/pure/collections.ts';
 import { createSection, type RunbookSection } from './sections.ts';
+import { renderRemedyMarkdown } from './steps-markdown.ts';
 
 interface SystemSignature {
   readonly system: string;
@@ -31,13 +33,15 @@ function nameLogSource(title: string, { code }: LogSignature): string {
 
 /** Describes the signatures of one code. Systems that have the same text share a paragraph. */
 function describeSignatures(signatures: readonly SystemSignature[]): string {
-  const byRemedy = groupBy(signatures, ({ signature }) => escapeMarkdown(signature.remedy));
+  const byRemedy = groupBy(signatures, ({ signature }) =>
+    renderRemedyMarkdown(readSignatureSteps(signature), signature.code, escapeMarkdown),
+  );
   return [...byRemedy]
     .flatMap(([remedy, sameRemedy]) => [
       ...[...groupBy(sameRemedy, ({ signature }) => describeMeaning(signature))].map(
         ([meaning, sameMeaning]) => `**In the log of ${listSystems(sameMeaning)}:** ${meaning}`,
       ),
-      `**Do:** ${remedy}`,
+      remedy,
     ])
     .join('\n\n');
 }

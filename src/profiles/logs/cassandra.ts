@@ -1,9 +1,11 @@
 import type { LogRules } from '../../model/log-schema.ts';
-import { VOLUME_REPAIR_HINT } from '../../problems/volume-repair.ts';
+import { createStep, VOLUME_REPAIR_HINT } from '../../problems/steps.ts';
 import { GUIDES } from '../recovery-guides.ts';
 import {
   createJvmOptionSignature,
   DATA_DIR_NOT_WRITABLE,
+  defineSettingChange,
+  defineSteps,
   JVM_RESOURCE_SIGNATURES,
 } from './common.ts';
 import { ZTUNNEL_SIGNATURES } from './ztunnel.ts';
@@ -33,8 +35,9 @@ export const CASSANDRA_LOG_RULES: LogRules = {
       pattern: /Saved cluster name .{1,200} != configured name/.source,
       title: 'cluster_name does not match the data',
       cause: 'The volume was initialized with another cluster name.',
-      remedy:
+      ...defineSettingChange(
         'Set cluster_name in cassandra.yaml back to the saved name, or mount the volume that belongs to this cluster.',
+      ),
     },
     // CommitLogReplayer logs this message before the exception if it continues the replay.
     {
@@ -52,7 +55,18 @@ export const CASSANDRA_LOG_RULES: LogRules = {
       pattern: COMMIT_LOG_ERROR,
       title: 'a commit log segment is corrupt',
       cause: 'A commit log segment was damaged, for example by a crash or a full disk.',
-      remedy: `Keep the segment in place, because its readable writes would be lost with it. Back up the commitlog directory. Then start only this node once with -Dcassandra.commitlog.ignorereplayerrors=true, which skips what it cannot read. Run nodetool repair --full when all nodes are up. ${VOLUME_REPAIR_HINT}`,
+      ...defineSteps(
+        createStep(
+          'back-up',
+          'Back up the commitlog directory. Keep the segment in place, because its readable writes would be lost with it.',
+        ),
+        VOLUME_REPAIR_HINT,
+        createStep(
+          'discard-data',
+          'Start only {pod} once with -Dcassandra.commitlog.ignorereplayerrors=true, which skips what it cannot read.',
+        ),
+        createStep('configure', 'Run nodetool repair --full when all nodes are up.'),
+      ),
       changesData: true,
     },
     // StorageService.checkForEndpointCollision throws this error.
@@ -71,8 +85,9 @@ export const CASSANDRA_LOG_RULES: LogRules = {
       title: 'two nodes have different cluster names',
       cause:
         'This node received gossip with another cluster_name. Either node may be the misconfigured one.',
-      remedy:
+      ...defineSettingChange(
         'Find the faulty side first: compare nodetool describecluster on this node and on the quoted address. Correct cluster_name or the seed list on the node that differs from the majority.',
+      ),
       onlyWhileOut: true,
       symptom: true,
     },

@@ -1,17 +1,33 @@
 import type { LogSignature } from '../../model/log-schema.ts';
-import { describeRebuild, type Rebuild } from '../../problems/quorum-remedies.ts';
-import { REPLACE_POD_ADVICE } from '../../problems/remedy.ts';
-import { VOLUME_REPAIR_HINT } from '../../problems/volume-repair.ts';
+import { listRebuildSteps, type Rebuild } from '../../problems/rebuild.ts';
+import { describeRemedy } from '../../problems/select-steps.ts';
+import { createStep, hasAction, type Step, VOLUME_REPAIR_HINT } from '../../problems/steps.ts';
 import { TUNNEL_TO_SIDECAR } from './ztunnel.ts';
 
 /** The flags of a signature that shows an outage without its reason. It also needs `until`. */
 export const OUTAGE = { symptom: true, persistent: true } as const;
 
+type RemedyFields = Pick<LogSignature, 'remedy' | 'steps' | 'changesData'>;
+
+/** Returns the fields of a signature whose remedy changes something. A remedy that only checks needs no steps. */
+export function defineSteps(...steps: Step[]): RemedyFields {
+  const changesData = hasAction(steps, 'edit-files', 'protect-copies');
+  return { remedy: describeRemedy(steps, '', 'any'), steps, ...(changesData && { changesData }) };
+}
+
+/** Returns the fields of a signature whose remedy changes a setting that the server reads at startup. */
+export function defineSettingChange(text: string): RemedyFields {
+  return defineSteps(createStep('change-setting', text));
+}
+
+/** Returns the fields of a signature whose remedy corrects files on the member's volume. */
+export function defineFileChange(text: string): RemedyFields {
+  return defineSteps(createStep('edit-files', text), VOLUME_REPAIR_HINT);
+}
+
 /** Returns the fields of a signature whose repair discards a member's data. */
-export function defineRebuild(
-  rebuild: Rebuild,
-): Pick<LogSignature, 'remedy' | 'rebuild' | 'changesData'> {
-  return { remedy: describeRebuild(rebuild), rebuild, changesData: true };
+export function defineRebuild(rebuild: Rebuild): RemedyFields {
+  return defineSteps(...listRebuildSteps(rebuild));
 }
 
 export const DISK_FULL: LogSignature = {
@@ -19,8 +35,14 @@ export const DISK_FULL: LogSignature = {
   pattern: /[Nn]o space left on device|[Dd]isk quota exceeded/.source,
   title: 'a volume is full',
   cause: 'The server cannot write because its disk has no space or no inodes left.',
-  remedy:
-    'Find the full volume with df and df -i. If it is the data volume, expand the PersistentVolumeClaim (spec.resources.requests.storage), restart the pod, and check the retention settings for old snapshots and logs.',
+  ...defineSteps(
+    createStep('check', 'Find the full volume with df and df -i.'),
+    createStep(
+      'configure',
+      'If it is the data volume, expand the PersistentVolumeClaim (spec.resources.requests.storage), and check the retention settings for old snapshots and logs.',
+    ),
+    createStep('replace-pods', 'Then restart the pod.'),
+  ),
 };
 
 /** The JVM reports a refused thread as an OutOfMemoryError (`JVM_StartThread` in jvm.cpp). */
@@ -42,7 +64,12 @@ const HEAP_EXHAUSTED: LogSignature = {
   unless: `${NATIVE_THREAD_ERROR}|=java\\.lang\\.OutOfMemoryError`,
   title: 'the JVM ran out of memory',
   cause: 'The heap is too small for the data or the load, or the JVM reached another memory limit.',
-  remedy: `If the error names another limit, such as Metaspace or direct buffer memory, raise that limit. Otherwise raise the heap size (-Xmx), and keep the container's memory limit at least a third above it. ${REPLACE_POD_ADVICE}`,
+  ...defineSteps(
+    createStep(
+      'change-template',
+      "If the error names another limit, such as Metaspace or direct buffer memory, raise that limit. Otherwise raise the heap size (-Xmx), and keep the container's memory limit at least a third above it.",
+    ),
+  ),
 };
 
 export const TOO_MANY_OPEN_FILES: LogSignature = {
@@ -88,8 +115,9 @@ export function createJvmOptionSignature(started: string): LogSignature {
     title: 'the JVM refuses its options',
     cause:
       'An option is misspelled, has an invalid value, conflicts with another one, names a file that cannot be opened, or does not exist in this Java version. The JVM exits before the server starts.',
-    remedy:
+    ...defineSettingChange(
       "Correct the option that the log names, or leave it out. It is set in the container's environment (such as JAVA_TOOL_OPTIONS) or in the server's JVM settings. If the image has changed, check that its Java version supports the option.",
+    ),
   };
 }
 
@@ -101,8 +129,9 @@ export const DATA_DIR_NOT_WRITABLE: Omit<LogSignature, 'pattern'> = {
   code: 'data-dir-not-writable',
   title: 'the data directory is not writable',
   cause: "The volume is read-only, or the server's user has no permission to write to it.",
-  remedy: `Set the pod's securityContext.fsGroup to the server's group, or correct the owner of the directory. Check that the volume is mounted at the data directory and is not readOnly. ${VOLUME_REPAIR_HINT}`,
-  changesData: true,
+  ...defineFileChange(
+    "Set the pod's securityContext.fsGroup to the server's group, or correct the owner of the directory. Check that the volume is mounted at the data directory and is not readOnly.",
+  ),
 };
 
 /** Matches the warnings that ZooKeeper logs during every normal start, election or sync. */

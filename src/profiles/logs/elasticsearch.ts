@@ -1,8 +1,11 @@
 import type { LogRules } from '../../model/log-schema.ts';
+import { createStep } from '../../problems/steps.ts';
 import {
   createJvmOptionSignature,
   DATA_DIR_NOT_WRITABLE,
   defineRebuild,
+  defineSettingChange,
+  defineSteps,
   JVM_RESOURCE_SIGNATURES,
   OUTAGE,
 } from './common.ts';
@@ -43,8 +46,9 @@ export function createSearchLogRules(recoveryGuide: string): LogRules {
             .source,
         title: 'a bootstrap check failed',
         cause: 'A kernel limit or a setting does not meet the requirements for production.',
-        remedy:
+        ...defineSettingChange(
           'Fix the failed bootstrap check that the log describes. The most common fix is to raise the sysctl vm.max_map_count on the node.',
+        ),
         onlyWhileOut: true,
       },
       // Coordinator and JoinValidationService report the conflict, and both nodes log it.
@@ -68,8 +72,12 @@ export function createSearchLogRules(recoveryGuide: string): LogRules {
         pattern: /cannot downgrade a node from version/.source,
         title: 'the data was written by a newer version',
         cause: 'The image is older than the version that last used this volume.',
-        remedy:
-          'Run the newer version that the log names. To downgrade, restore a snapshot into a new cluster.',
+        ...defineSteps(
+          createStep(
+            'change-template',
+            'Run the newer version that the log names. To downgrade, restore a snapshot into a new cluster.',
+          ),
+        ),
       },
       // SeedHostsResolver logs this warning.
       {

@@ -1,30 +1,68 @@
 import type { LogRules } from '../../model/log-schema.ts';
-import { VOLUME_REPAIR_HINT } from '../../problems/volume-repair.ts';
+import { RESTORE_QUORUM_FIRST } from '../../problems/rebuild.ts';
+import {
+  addRequirement,
+  createStep,
+  type Steps,
+  VOLUME_REPAIR_HINT,
+} from '../../problems/steps.ts';
 import { formatOutageRemedies } from '../outage-remedies.ts';
 import { GUIDES } from '../recovery-guides.ts';
 import {
   DATA_DIR_NOT_WRITABLE,
   DISK_FULL,
   defineRebuild,
+  defineSettingChange,
+  defineSteps,
   OUTAGE,
   TOO_MANY_OPEN_FILES,
 } from './common.ts';
 import { ZTUNNEL_SIGNATURES } from './ztunnel.ts';
 
-/** A rolling update would restart the member with the highest ordinal, which may have the only copy. */
-const START_ONE_POD =
-  "To do so, set the StatefulSet's updateStrategy to OnDelete before you add the flag to its template, and restart only this pod. Restore the strategy when all members are back.";
-
 /**
  * Without a quorum, the member list cannot change. An empty member with the state `existing` keeps its ID and
  * votes, but it starts no election before it has received the data. Beside a leader, that member would panic.
  */
-const REPLACE_MEMBER = {
-  quorumCheck: 'etcdctl endpoint health must succeed on them',
-  steps: `move its data directory to a backup folder, register it again with etcdctl member remove and member add, and start it with --initial-cluster-state=existing. ${START_ONE_POD}`,
-  stepsWithoutQuorum: `move its data directory to a backup folder, and start it with --initial-cluster-state=existing and an unchanged member list. ${START_ONE_POD} If it does not rejoin, follow etcd's disaster recovery (${GUIDES.etcdRecovery}).`,
-  recovery: `Follow etcd's disaster recovery (${GUIDES.etcdRecovery}).`,
-};
+const REJOIN: Steps = [
+  createStep(
+    'change-template',
+    "Set the initial cluster state to existing, and leave the member list unchanged. If the container's command has --initial-cluster-state, change that flag instead.",
+    { commands: ['kubectl set env {target} -c {container} ETCD_INITIAL_CLUSTER_STATE=existing'] },
+  ),
+  createStep('force', 'Register {pod} again with etcdctl member remove and member add.', {
+    requires: ['quorum'],
+  }),
+  createStep('discard-data', 'Move the data directory of {pod} to a backup folder.'),
+  VOLUME_REPAIR_HINT,
+  createStep('restart', 'Restart only {pod}.'),
+  createStep(
+    'note',
+    `If it does not rejoin, follow etcd's disaster recovery (${GUIDES.etcdRecovery}).`,
+    { requires: ['no-quorum'] },
+  ),
+];
+
+/** The database file has the writes that the member had applied, even if its write-ahead log is damaged. */
+const COMPARE_REVISIONS = createStep(
+  'compare',
+  `Copy member/snap/db of {pods}, and run etcdutl snapshot status on each copy (etcdctl before 3.5). Compare the revision with that of the intact member. If a copy has a higher revision, stop here: it has writes that the intact member lacks, so empty no member, and follow etcd's disaster recovery with that copy (${GUIDES.etcdRecovery}).`,
+  { requires: ['no-quorum'] },
+);
+
+const RETURN_VOLUME = createStep(
+  'return-members',
+  'If the original volume of {pod} still exists, give it back to its claim instead, because it may have the newest writes.',
+  { requires: ['no-quorum'] },
+);
+
+function defineReplacement(first: Steps, before?: string) {
+  return defineRebuild({
+    before,
+    quorumCheck: 'etcdctl endpoint health must succeed on them',
+    repair: [...first, ...REJOIN],
+    recovery: `Follow etcd's disaster recovery (${GUIDES.etcdRecovery}).`,
+  });
+}
 
 /** etcd quotes the keys of slow and failed requests, and a key can contain any text. */
 const CLIENT_REQUEST = /auth: permission denied|etcdserver: permission denied|took too long|key:/
@@ -71,7 +109,21 @@ export const ETCD_LOG_RULES: LogRules = {
           .source,
       title: 'the member was removed from the cluster',
       cause: 'The data directory belongs to an etcd member ID that the cluster has removed.',
-      remedy: `This repair needs a quorum, so first bring back any other failed members with their volumes. Check that etcdctl member list on them lacks this member's ID. If the member should return, back up its volume, and follow etcd's procedure for a new member (${GUIDES.etcdAddMember}). ${VOLUME_REPAIR_HINT}`,
+      ...defineSteps(
+        RESTORE_QUORUM_FIRST,
+        ...addRequirement('quorum', [
+          createStep(
+            'check',
+            "Check that etcdctl member list on the other members lacks this member's ID.",
+          ),
+          createStep('back-up', 'If the member should return, back up its volume.'),
+          VOLUME_REPAIR_HINT,
+          createStep(
+            'follow-guide',
+            `Follow etcd's procedure for a new member (${GUIDES.etcdAddMember}).`,
+          ),
+        ]),
+      ),
       changesData: true,
     },
     {
@@ -79,7 +131,7 @@ export const ETCD_LOG_RULES: LogRules = {
       pattern: /has already been bootstrapped|tocommit\(\d+\) is out of range/.source,
       title: 'the member lost its data',
       cause: 'The cluster knows this member, but its data directory is empty or outdated.',
-      ...defineRebuild(REPLACE_MEMBER),
+      ...defineReplacement([RETURN_VOLUME]),
     },
     {
       code: 'corrupt-data',
@@ -89,7 +141,7 @@ export const ETCD_LOG_RULES: LogRules = {
       unless: CLIENT_REQUEST,
       title: 'the data directory is corrupt',
       cause: 'The write-ahead log or the database file is damaged.',
-      ...defineRebuild(REPLACE_MEMBER),
+      ...defineReplacement([COMPARE_REVISIONS]),
     },
     // The sender (rafthttp/stream.go) and the receiver (rafthttp/http.go) both log the mismatch.
     {
@@ -98,11 +150,10 @@ export const ETCD_LOG_RULES: LogRules = {
       title: 'this member and a peer have different cluster IDs',
       cause:
         'One of the two was bootstrapped separately, or an etcd of another cluster dials this address. Both sides log this error, so this member may be healthy.',
-      ...defineRebuild({
-        ...REPLACE_MEMBER,
-        before:
-          "Find the faulty side first: compare the cluster ID in each member's log or in etcdctl endpoint status -w json. Leave the members with your data alone. If the peer is not one of your members, only correct its peer URLs.",
-      }),
+      ...defineReplacement(
+        [],
+        "Find the faulty side first: compare the cluster ID in each member's log or in etcdctl endpoint status -w json. Leave the members with your data alone. If the peer is not one of your members, only correct its peer URLs.",
+      ),
       onlyWhileOut: true,
       suspected: true,
     },
@@ -114,7 +165,10 @@ export const ETCD_LOG_RULES: LogRules = {
           .source,
       title: 'the database exceeds its quota',
       cause: 'etcd raised the NOSPACE alarm and rejects writes.',
-      remedy: `This repair needs a quorum, so first bring back the failed members if etcdctl endpoint status shows no leader. ${formatOutageRemedies('database-full')}`,
+      ...defineSteps(
+        RESTORE_QUORUM_FIRST,
+        createStep('follow-guide', formatOutageRemedies('database-full'), { requires: ['quorum'] }),
+      ),
       changesData: true,
       persistent: true,
     },
@@ -125,8 +179,18 @@ export const ETCD_LOG_RULES: LogRules = {
       title: '--initial-cluster does not match the member list',
       cause:
         'The member joins an existing cluster with peer URLs that differ from the registered ones.',
-      remedy:
-        'Compare --initial-cluster with etcdctl member list. Register a new member with etcdctl member add before you start it, and use the values that the command prints.',
+      ...defineSteps(
+        createStep(
+          'change-setting',
+          'Compare --initial-cluster with etcdctl member list. Register a new member with etcdctl member add before you start it, and use the values that the command prints.',
+          { requires: ['quorum'] },
+        ),
+        createStep(
+          'change-setting',
+          'Give this member the peer addresses that the other members have registered. Add and remove no member until the quorum is back.',
+          { requires: ['no-quorum'] },
+        ),
+      ),
     },
     // rafthttp logs this conflict on both sides (http.go and stream.go).
     {
@@ -148,8 +212,9 @@ export const ETCD_LOG_RULES: LogRules = {
       title: 'the TLS handshake between members fails',
       cause:
         "A peer certificate is expired, is not trusted or lacks the peer's name, or only some members use TLS.",
-      remedy:
+      ...defineSettingChange(
         'Check --peer-cert-file, --peer-trusted-ca-file and the scheme of the peer URLs on every member. Each certificate needs the name in its peer URL, and both server and client usage.',
+      ),
       onlyWhileOut: true,
       symptom: true,
     },

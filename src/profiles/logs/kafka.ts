@@ -4,6 +4,7 @@ import {
   createJvmOptionSignature,
   DATA_DIR_NOT_WRITABLE,
   defineRebuild,
+  defineSettingChange,
   JVM_RESOURCE_SIGNATURES,
   OUTAGE,
 } from './common.ts';
@@ -87,8 +88,9 @@ export const KAFKA_LOG_RULES: LogRules = {
       pattern: /Stored node id \d+ doesn't match/.source,
       title: 'node.id does not match the volume',
       cause: 'The volume was formatted for another node ID.',
-      remedy:
+      ...defineSettingChange(
         'Set node.id to the value in meta.properties, or mount the volume that belongs to this node.',
+      ),
     },
     // KafkaRaftClient and the controller answer a node of another cluster with the error code.
     {
@@ -98,8 +100,9 @@ export const KAFKA_LOG_RULES: LogRules = {
       title: 'two cluster IDs are in use',
       cause:
         'A volume was formatted with another cluster ID, or the configured ID was generated again. This node may have the right ID.',
-      remedy:
+      ...defineSettingChange(
         'Find the faulty side first: compare cluster.id in meta.properties on every node with the configured ID. If the volumes agree, configure their ID. If one volume differs, check that it is the right volume for that node.',
+      ),
       suspected: true,
     },
     // LogManager logs this error and the next one.
@@ -124,8 +127,9 @@ export const KAFKA_LOG_RULES: LogRules = {
       pattern: /must be included in the set of voters/.source,
       title: 'node.id is not in the voter list',
       cause: 'The node has the controller role, but controller.quorum.voters lacks its ID.',
-      remedy:
+      ...defineSettingChange(
         'Correct node.id or controller.quorum.voters. If the node is only a broker, remove the controller role from its configuration.',
+      ),
     },
     // SocketServer throws this error.
     {
@@ -133,8 +137,9 @@ export const KAFKA_LOG_RULES: LogRules = {
       pattern: /Socket server failed to bind to/.source,
       title: 'the server cannot listen on its own address',
       cause: "The port is in use, or a listener's address does not belong to this pod.",
-      remedy:
+      ...defineSettingChange(
         'Give each entry in listeners its own port and an empty host. Put external addresses only in advertised.listeners.',
+      ),
     },
     // Brokers before Kafka 4 can use ZooKeeper instead of KRaft, and its users post their logs.
     {
@@ -159,8 +164,9 @@ export const KAFKA_LOG_RULES: LogRules = {
       unless: EMBEDDED_CLIENT,
       title: 'authentication between nodes fails',
       cause: 'The nodes have different SASL credentials, or a TLS certificate is not accepted.',
-      remedy:
+      ...defineSettingChange(
         'Compare the SASL settings, key stores and trust stores of the controller and inter-broker listeners on both nodes.',
+      ),
       onlyWhileOut: true,
       symptom: true,
     },

@@ -1,6 +1,11 @@
 import type { LogRules } from '../../model/log-schema.ts';
-import { VOLUME_REPAIR_HINT } from '../../problems/volume-repair.ts';
-import { createJvmOptionSignature, JVM_RESOURCE_SIGNATURES, OUTAGE } from './common.ts';
+import {
+  createJvmOptionSignature,
+  defineFileChange,
+  defineSettingChange,
+  JVM_RESOURCE_SIGNATURES,
+  OUTAGE,
+} from './common.ts';
 import { ZTUNNEL_SIGNATURES } from './ztunnel.ts';
 
 /** StandardFlowService logs these lines after the node has taken the cluster's flow. */
@@ -26,8 +31,9 @@ export const NIFI_LOG_RULES: LogRules = {
       pattern: /Sensitive Properties Key \[.{1,60}\] (?:is )?required/.source,
       title: 'nifi.sensitive.props.key is not set',
       cause: 'A cluster node does not generate this key, because all nodes must share it.',
-      remedy:
+      ...defineSettingChange(
         'Set nifi.sensitive.props.key on every node from one Secret. If a flow exists, use the key that encrypted it.',
+      ),
     },
     // CipherPropertyEncryptor throws this error.
     {
@@ -36,8 +42,9 @@ export const NIFI_LOG_RULES: LogRules = {
       title: 'the flow cannot be decrypted',
       cause:
         'nifi.sensitive.props.key or its algorithm differs from the one that encrypted the flow.',
-      remedy:
+      ...defineSettingChange(
         'Restore the original key and algorithm on every node. Do not generate a new key when the pod starts.',
+      ),
     },
     // StandardFlowService wraps the next six errors in one UninheritableFlowException. No remedy may
     // take the local flow away. NiFi replaces a differing flow by itself, and it needs the local flow
@@ -77,8 +84,9 @@ export const NIFI_LOG_RULES: LogRules = {
       pattern: /Proposed Authorizer is not inheritable/.source,
       title: "the node's users and policies differ from the cluster's",
       cause: "A node takes the cluster's users, groups and policies only while it starts.",
-      remedy: `Check that the connected nodes have the users and policies that you want, and that authorizers.xml is the same on all nodes. Then back up this node's users.xml and authorizations.xml, and restart the pod. ${VOLUME_REPAIR_HINT}`,
-      changesData: true,
+      ...defineFileChange(
+        "Check that the connected nodes have the users and policies that you want, and that authorizers.xml is the same on all nodes. Then back up this node's users.xml and authorizations.xml, and restart the pod.",
+      ),
     },
     {
       code: 'connector-mode-mismatch',
@@ -122,8 +130,9 @@ export const NIFI_LOG_RULES: LogRules = {
       title: 'the TLS handshake between nodes fails',
       cause:
         "A node's certificate is expired, lacks its host name, or is not in the trust store of the other node.",
-      remedy:
+      ...defineSettingChange(
         'Issue all node certificates from one CA, add that CA to nifi.security.truststore on every node, and check the subject alternative names.',
+      ),
       symptom: true,
     },
     // AbstractNodeProtocolSender throws the first error for a request to join, and the second for a

@@ -1,7 +1,7 @@
 import type { LogRules } from '../../model/log-schema.ts';
-import { VOLUME_REPAIR_HINT } from '../../problems/volume-repair.ts';
+import { createStep } from '../../problems/steps.ts';
 import { GUIDES } from '../recovery-guides.ts';
-import { DISK_FULL, OUTAGE } from './common.ts';
+import { DISK_FULL, defineFileChange, defineSettingChange, defineSteps, OUTAGE } from './common.ts';
 import { ZTUNNEL_SIGNATURES } from './ztunnel.ts';
 
 /** rabbit_node_monitor logs this line before it pauses the node. */
@@ -24,8 +24,9 @@ export const RABBITMQ_LOG_RULES: LogRules = {
       title: 'the Erlang cookie file has the wrong permissions',
       cause:
         "The file must be readable by the server's user and by nobody else. fsGroup adds group permissions when the volume is mounted.",
-      remedy: `Set the owner of .erlang.cookie to the server's user and its mode to 600 in an init container. ${VOLUME_REPAIR_HINT}`,
-      changesData: true,
+      ...defineFileChange(
+        "Set the owner of .erlang.cookie to the server's user and its mode to 600 in an init container.",
+      ),
     },
     // rabbit_prelaunch_errors logs this error.
     {
@@ -42,7 +43,9 @@ export const RABBITMQ_LOG_RULES: LogRules = {
       pattern: /Hostname \S{1,253} is illegal/.source,
       title: 'long and short node names are mixed',
       cause: 'One node or CLI tool uses fully qualified names, and the other does not.',
-      remedy: 'Set RABBITMQ_USE_LONGNAME=true on every node if the node names contain dots.',
+      ...defineSettingChange(
+        'Set RABBITMQ_USE_LONGNAME=true on every node if the node names contain dots.',
+      ),
       onlyWhileOut: true,
       suspected: true,
     },
@@ -55,8 +58,9 @@ export const RABBITMQ_LOG_RULES: LogRules = {
       title: 'an Erlang connection is rejected, probably because the cookies differ',
       cause:
         'Two nodes, or a node and a CLI tool, have different cookies. This node may have the right one.',
-      remedy:
+      ...defineSettingChange(
         'Find the faulty side first: compare the cookie hash that each node logs at startup. Give all nodes the same cookie from one Secret.',
+      ),
       onlyWhileOut: true,
       suspected: true,
     },
@@ -66,7 +70,17 @@ export const RABBITMQ_LOG_RULES: LogRules = {
       pattern: /thinks it's clustered with node .{1,300} disagrees/.source,
       title: 'two nodes disagree about the membership',
       cause: 'One of the nodes was reset, was removed from the cluster, or lost its volume.',
-      remedy: `Find the faulty side first: compare rabbitmqctl cluster_status and the queues on the running nodes. Back up both volumes, because either node may have the only copy. Then follow RabbitMQ's procedures for the faulty node (${GUIDES.rabbitmqResetNode}) and for the replicas of its quorum queues (${GUIDES.rabbitmqQueueMembers}).`,
+      ...defineSteps(
+        createStep(
+          'check',
+          'Find the faulty side first: compare rabbitmqctl cluster_status and the queues on the running nodes.',
+        ),
+        createStep('back-up', 'Back up both volumes, because either node may have the only copy.'),
+        createStep(
+          'follow-guide',
+          `Then follow RabbitMQ's procedures for the faulty node (${GUIDES.rabbitmqResetNode}) and for the replicas of its quorum queues (${GUIDES.rabbitmqQueueMembers}).`,
+        ),
+      ),
       changesData: true,
       suspected: true,
     },
@@ -76,8 +90,12 @@ export const RABBITMQ_LOG_RULES: LogRules = {
       pattern: /incompatible_feature_flags/.source,
       title: 'the nodes have incompatible feature flags',
       cause: 'A feature flag is enabled on one side and is not supported on the other.',
-      remedy:
-        'Run the version of the other nodes. Enable all stable feature flags before an upgrade, and do not skip a release series.',
+      ...defineSteps(
+        createStep(
+          'change-template',
+          'Run the version of the other nodes. Enable all stable feature flags before an upgrade, and do not skip a release series.',
+        ),
+      ),
       onlyWhileOut: true,
     },
     // mnesia_monitor reports this event on both sides.

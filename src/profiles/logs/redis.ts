@@ -1,7 +1,21 @@
 import type { LogRules } from '../../model/log-schema.ts';
-import { VOLUME_REPAIR_HINT } from '../../problems/volume-repair.ts';
+import {
+  createStep,
+  type Step,
+  type StepRequirement,
+  type Steps,
+  VOLUME_REPAIR_HINT,
+} from '../../problems/steps.ts';
 import { GUIDES } from '../recovery-guides.ts';
-import { DATA_DIR_NOT_WRITABLE, DISK_FULL, defineRebuild, OUTAGE } from './common.ts';
+import {
+  DATA_DIR_NOT_WRITABLE,
+  DISK_FULL,
+  defineFileChange,
+  defineRebuild,
+  defineSettingChange,
+  defineSteps,
+  OUTAGE,
+} from './common.ts';
 import { ZTUNNEL_SIGNATURES } from './ztunnel.ts';
 
 /** Redis ignores a restored dump.rdb if append-only files are enabled, and then starts without data. */
@@ -10,22 +24,41 @@ const RESTORE_DATA = `Do not start a master without its data, and do not just co
 const QUORUM_CHECK = 'CLUSTER INFO or SENTINEL CKQUORUM must say OK';
 
 /** A master that restarts without its data makes its replicas discard theirs, so another member must be the master. */
-function describeResync(files: string): string {
-  return `only if CLUSTER NODES or SENTINEL MASTER shows another running master of its data, because an emptied master erases its replicas. Then move ${files} to a backup folder and restart the pod.`;
+function listResyncSteps(files: string, otherwise = ''): Step[] {
+  return [
+    createStep(
+      'check',
+      `Continue only if CLUSTER NODES or SENTINEL MASTER shows another running master of the data of {pod}, because an emptied master erases its replicas.${otherwise}`,
+    ),
+    createStep('discard-data', `Move ${files} of {pod} to a backup folder.`),
+    VOLUME_REPAIR_HINT,
+    createStep('restart', 'Restart only {pod}.'),
+  ];
 }
 
 /** Nothing can read a damaged RDB file, so nothing shows whether a replica is current enough to be promoted. */
 function defineResync(files: string) {
+  const otherwise = ` If {pod} is still the master, back up its replicas, and promote none that may be behind. ${RESTORE_DATA}`;
   return defineRebuild({
     quorumCheck: QUORUM_CHECK,
-    steps: `continue ${describeResync(files)} If it is still the master, back up its replicas, and promote none that may be behind. ${RESTORE_DATA}`,
+    repair: listResyncSteps(files, otherwise),
     recovery: RESTORE_DATA,
   });
 }
 
 /** Redis does not promote a replica that is too far behind, and a manual failover skips that check. */
-function describeFailover(mode: 'FORCE' | 'TAKEOVER'): string {
-  return `if it is still a master, promote its replica with CLUSTER FAILOVER ${mode} on that replica. With Sentinel, wait for its failover instead. Continue ${describeResync('the append-only files')}`;
+const PROMOTE_REPLICA: Steps = [
+  createStep(
+    'compare',
+    `If {pod} was a master, run redis-check-aof --fix on a copy of its append-only files, load that copy into a separate server, and compare its keys with the replica's. If the copy has writes that the replica lacks, stop here: promote and empty no member, and follow only Redis' own procedure (${GUIDES.redisCorruptLog}).`,
+  ),
+  createFailoverStep('FORCE', 'quorum'),
+  createFailoverStep('TAKEOVER', 'no-quorum'),
+];
+
+function createFailoverStep(mode: 'FORCE' | 'TAKEOVER', requirement: StepRequirement): Step {
+  const text = `If {pod} is still a master, promote its replica with CLUSTER FAILOVER ${mode} on that replica. With Sentinel, wait for its failover instead.`;
+  return createStep('force', text, { requires: [requirement] });
 }
 
 const RDB_READ_ERROR =
@@ -79,16 +112,18 @@ export const REDIS_LOG_RULES: LogRules = {
       title: 'Sentinel cannot resolve a host name in its configuration',
       cause:
         'Sentinel accepts only IP addresses by default. Older releases also exit if DNS does not know a name.',
-      remedy:
+      ...defineSettingChange(
         'Set sentinel resolve-hostnames yes. If it is already set, check the name, and set publishNotReadyAddresses: true on the headless Service.',
+      ),
     },
     {
       code: 'invalid-configuration',
       pattern: /FATAL CONFIG FILE ERROR/.source,
       title: 'the configuration is invalid',
       cause: 'The server does not accept a directive in its configuration file or arguments.',
-      remedy:
-        'Correct the directive that the log shows after FATAL CONFIG FILE ERROR, and restart the pod.',
+      ...defineSettingChange(
+        'Correct the directive that the log shows after FATAL CONFIG FILE ERROR.',
+      ),
     },
     // loadDataFromDisk (server.c) and rdbLoad (rdb.c) log these errors.
     {
@@ -97,8 +132,9 @@ export const REDIS_LOG_RULES: LogRules = {
         .source,
       title: 'the server has no permission to read its data file',
       cause: 'The file is intact, but it belongs to another user.',
-      remedy: `Set the pod's securityContext.fsGroup to the server's group, or correct the owner of the file. ${VOLUME_REPAIR_HINT}`,
-      changesData: true,
+      ...defineFileChange(
+        "Set the pod's securityContext.fsGroup to the server's group, or correct the owner of the file.",
+      ),
     },
     // rdbLoadRio (rdb.c) logs this error for a local file and for the data of a master.
     {
@@ -107,8 +143,12 @@ export const REDIS_LOG_RULES: LogRules = {
       title: 'the data was written by a newer or different server',
       cause:
         'This version cannot read the RDB format of its data file or of its master. The data is intact.',
-      remedy:
-        'Run the product and version that wrote the data, or a newer one. Upgrade replicas before their master.',
+      ...defineSteps(
+        createStep(
+          'change-template',
+          'Run the product and version that wrote the data, or a newer one. Upgrade replicas before their master.',
+        ),
+      ),
     },
     // Valkey 9 starts its RDB files with VALKEY instead of REDIS. rdbLoadRio (rdb.c) rejects such a
     // file, and loadSingleAppendOnlyFile (aof.c) tries to read it as a list of commands.
@@ -120,8 +160,9 @@ export const REDIS_LOG_RULES: LogRules = {
       title: 'the server does not recognize the format of the data',
       cause:
         'Redis and Valkey 8 cannot read the RDB format of Valkey 9, although the data is intact. A file with a damaged header gives the same error.',
-      remedy: `Keep the files unchanged, and check the header of the RDB file with head -c 9. If it starts with VALKEY, or if the data comes from a Valkey 9 master, run Valkey 9 or later. Otherwise the file is damaged, so back it up and follow quorum-probe explain corrupt-snapshot. ${VOLUME_REPAIR_HINT}`,
-      changesData: true,
+      ...defineFileChange(
+        'Keep the files unchanged, and check the header of the RDB file with head -c 9. If it starts with VALKEY, or if the data comes from a Valkey 9 master, run Valkey 9 or later. Otherwise the file is damaged, so back it up and follow quorum-probe explain corrupt-snapshot.',
+      ),
       suspected: true,
     },
     // replication.c logs the `after` line before it loads the data of the master, so no local file
@@ -153,10 +194,8 @@ export const REDIS_LOG_RULES: LogRules = {
       title: 'the append-only file is corrupt',
       cause: 'The append-only file was damaged, for example by a crash or a full disk.',
       ...defineRebuild({
-        before: `If this member was a master, first run redis-check-aof --fix on a copy of its append-only files, load that copy into a separate server, and compare its keys with the replica's. If the copy has writes that the replica lacks, promote and empty no member, and follow only Redis' own procedure (${GUIDES.redisCorruptLog}).`,
         quorumCheck: QUORUM_CHECK,
-        steps: describeFailover('FORCE'),
-        stepsWithoutQuorum: describeFailover('TAKEOVER'),
+        repair: [...PROMOTE_REPLICA, ...listResyncSteps('the append-only files')],
         recovery: `On the last master of the data, follow Redis' own procedure (${GUIDES.redisCorruptLog}).`,
       }),
     },
@@ -183,7 +222,7 @@ export const REDIS_LOG_RULES: LogRules = {
           .source,
       title: 'the master rejects the replication password',
       cause: "masterauth does not match the master's password.",
-      remedy: 'Set the same requirepass and masterauth on every member.',
+      ...defineSettingChange('Set the same requirepass and masterauth on every member.'),
     },
     // The replica logs the address before each attempt, so the next attempt replaces this error.
     {

@@ -1,20 +1,35 @@
 import type { LogRules, LogSignature } from '../../model/log-schema.ts';
 import { MESH_HINT_BY_KIND, MESH_HINTS } from '../../problems/mesh-advice.ts';
-import { VOLUME_REPAIR_HINT } from '../../problems/volume-repair.ts';
+import { RESTORE_QUORUM_FIRST, type Rebuild } from '../../problems/rebuild.ts';
+import { createStep, VOLUME_REPAIR_HINT } from '../../problems/steps.ts';
 import { GUIDES } from '../recovery-guides.ts';
 import {
   createJvmOptionSignature,
   DATA_DIR_NOT_WRITABLE,
+  defineFileChange,
   defineRebuild,
+  defineSettingChange,
+  defineSteps,
   JVM_RESOURCE_SIGNATURES,
   OUTAGE,
 } from './common.ts';
 import { TUNNEL_REFUSED, ZTUNNEL_SIGNATURES } from './ztunnel.ts';
 
-const RESYNC = {
+const RESYNC: Rebuild = {
   quorumCheck: 'srvr on one of them must show "Mode: leader"',
-  steps:
-    'move version-2 in its dataDir and dataLogDir to a backup folder, keep myid, and restart the pod. It copies the data from the leader.',
+  repair: [
+    createStep(
+      'compare',
+      `Copy the transaction logs of {pods}, and print each copy with zkTxnLogToolkit.sh. Compare the last zxid with that in the log of the intact member. If a copy has a higher zxid, stop here: it has writes that the intact member lacks, so empty no member, and follow ZooKeeper's guide to that tool (${GUIDES.zookeeperLogTool}).`,
+      { requires: ['no-quorum'] },
+    ),
+    createStep(
+      'discard-data',
+      'Move version-2 in the dataDir and dataLogDir of {pod} to a backup folder, and keep myid.',
+    ),
+    VOLUME_REPAIR_HINT,
+    createStep('restart', 'Restart only {pod}, which then copies the data from the leader.'),
+  ],
   recovery: `ZooKeeper's guide describes its tool for a damaged transaction log (${GUIDES.zookeeperLogTool}). Use it only on a copy.`,
 };
 
@@ -63,8 +78,9 @@ const WILDCARD_ADDRESS: Omit<LogSignature, 'pattern'> = {
   title: 'the member announces a wildcard address, so its peers cannot connect back',
   cause:
     'Its own server.N line has the address 0.0.0.0. In ZooKeeper 3.5.0 to 3.5.7 and 3.6.0, such a member cannot rejoin after a restart (ZOOKEEPER-2164).',
-  remedy:
-    "Put this pod's DNS name into its own server.N line, set quorumListenOnAllIPs=true, and restart only this pod. Or upgrade to 3.5.8, 3.6.1 or a later release.",
+  ...defineSettingChange(
+    "Put this pod's DNS name into its own server.N line, and set quorumListenOnAllIPs=true. Or upgrade to 3.5.8, 3.6.1 or a later release.",
+  ),
   onlyWhileOut: true,
   suspected: true,
   symptom: true,
@@ -111,16 +127,18 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       title: 'myid is not in the server list',
       cause:
         'No server.N line has the number in the myid file. Either myid is wrong, or the server list is outdated.',
-      remedy: `Set myid to the N of this pod's server.N line. If that line is missing, add it to zoo.cfg, or to the zoo.cfg.dynamic file on the volume. ${VOLUME_REPAIR_HINT}`,
-      changesData: true,
+      ...defineFileChange(
+        "Set myid to the N of this pod's server.N line. If that line is missing, add it to zoo.cfg, or to the zoo.cfg.dynamic file on the volume.",
+      ),
     },
     {
       code: 'myid-invalid',
       pattern: /myid file is missing|serverid .{0,100} is not a number/.source,
       title: 'the myid file is missing or invalid',
       cause: 'The myid file in dataDir must contain only the number of this server.',
-      remedy: `Write the N of this pod's server.N line to myid, and check the script or variable that creates the file. ${VOLUME_REPAIR_HINT}`,
-      changesData: true,
+      ...defineFileChange(
+        "Write the N of this pod's server.N line to myid, and check the script or variable that creates the file.",
+      ),
     },
     {
       code: 'invalid-configuration',
@@ -128,8 +146,9 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       title: 'the server cannot load its configuration',
       cause:
         'zoo.cfg or a file that it names is missing, is unreadable, or has an invalid setting.',
-      remedy:
-        'Correct the setting if the exception names one. If it names a missing file, check the mount or the script that provides the file. Then restart the pod.',
+      ...defineSettingChange(
+        'Correct the setting if the exception names one. If it names a missing file, check the mount or the script that provides the file.',
+      ),
     },
     {
       code: 'standalone-mode',
@@ -151,7 +170,15 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       title: 'dataDir and dataLogDir do not match the files on the volume',
       cause:
         'dataLogDir was added or changed, or the two settings were swapped. The data is intact.',
-      remedy: `Revert the dataDir and dataLogDir settings. To keep the new ones instead, back up both directories, and move log.* to dataLogDir/version-2 and the other files of version-2 to dataDir/version-2, one member at a time. Keep every log.* file, because it holds recent writes. ${VOLUME_REPAIR_HINT}`,
+      ...defineSteps(
+        createStep('change-setting', 'Revert the dataDir and dataLogDir settings.'),
+        createStep(
+          'edit-files',
+          'To keep the new settings instead, back up both directories, and move log.* to dataLogDir/version-2 and the other files of version-2 to dataDir/version-2, one member at a time. Keep every log.* file, because it holds recent writes.',
+        ),
+        VOLUME_REPAIR_HINT,
+        createStep('replace-pods', 'Then restart the pod.'),
+      ),
       changesData: true,
     },
     {
@@ -234,7 +261,18 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       context: /Unexpected exception, exiting abnormally/.source,
       title: 'a transaction log is empty or truncated',
       cause: 'A full disk or a crash can leave a transaction log without a header.',
-      remedy: `Back up dataDir and dataLogDir, and look for a log.* file of zero bytes in version-2. Move only that empty file to a backup folder and restart the pod, one member at a time. If no file is empty, follow quorum-probe explain corrupt-transaction-log. ${VOLUME_REPAIR_HINT}`,
+      ...defineSteps(
+        createStep('back-up', 'Back up dataDir and dataLogDir.'),
+        createStep(
+          'check',
+          'Look for a log.* file of zero bytes in version-2. If no file is empty, follow quorum-probe explain corrupt-transaction-log instead.',
+        ),
+        createStep(
+          'edit-files',
+          'Move only that empty file to a backup folder and restart the pod, one member at a time.',
+        ),
+        VOLUME_REPAIR_HINT,
+      ),
       changesData: true,
       suspected: true,
     },
@@ -257,8 +295,9 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       title: "myid selects an address that is not this pod's",
       cause:
         "myid is wrong or a duplicate of another member's, or the server.N line names a Service IP.",
-      remedy: `Set myid to the N of this pod's own server.N line. If that line names a ClusterIP Service on purpose, set quorumListenOnAllIPs=true. ${VOLUME_REPAIR_HINT}`,
-      changesData: true,
+      ...defineFileChange(
+        "Set myid to the N of this pod's own server.N line. If that line names a ClusterIP Service on purpose, set quorumListenOnAllIPs=true.",
+      ),
     },
     {
       code: 'port-in-use',
@@ -266,8 +305,9 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       title: 'a port is already in use',
       cause:
         'Another container, a process on the host network, or a second setting uses the same port.',
-      remedy:
+      ...defineSettingChange(
         'Set the client, quorum, election and admin server ports to numbers that nothing else in the pod uses.',
+      ),
     },
     {
       code: 'cannot-listen',
@@ -284,8 +324,13 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       title: 'the server has given up its election port',
       cause:
         'The server failed to listen on that port, usually because its own name did not resolve yet. It does not try again.',
-      remedy:
-        "Check that the name in this member's server.N line resolves to its pod, and that the port is free. Then restart the pod.",
+      ...defineSteps(
+        createStep(
+          'check',
+          "Check that the name in this member's server.N line resolves to its pod, and that the port is free.",
+        ),
+        createStep('replace-pods', 'Then restart the pod.'),
+      ),
     },
     {
       code: 'duplicate-myid',
@@ -293,8 +338,9 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       title: 'two members have the same myid',
       cause:
         'A peer connected with the ID of this server. myid is a duplicate, or two server.N lines lead to one pod.',
-      remedy: `The member with the right ID also logs this error, so find the faulty side first: compare myid in each pod with the N of its own server.N line. Correct and restart only the pod that differs. Use quorumListenOnAllIPs=true instead of 0.0.0.0 in the server list. ${VOLUME_REPAIR_HINT}`,
-      changesData: true,
+      ...defineFileChange(
+        'The member with the right ID also logs this error, so find the faulty side first: compare myid in each pod with the N of its own server.N line. Correct and restart only the pod that differs. Use quorumListenOnAllIPs=true instead of 0.0.0.0 in the server list.',
+      ),
       suspected: true,
     },
     // The accepting member verifies the source address, which a sidecar proxy replaces. Istio uses
@@ -308,8 +354,9 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       title: "TLS host name verification fails because a proxy hides the peer's address",
       cause:
         "The peer has a loopback address, as it does behind a service mesh proxy. A certificate with the pod's name cannot match that address.",
-      remedy:
+      ...defineSettingChange(
         'Exclude the ports 2888 and 3888 from the proxy, or set ssl.quorum.hostnameVerification=false on all members. With that setting, any trusted certificate can join, so trust only those of the members.',
+      ),
       onlyWhileOut: true,
       suspected: true,
     },
@@ -324,8 +371,9 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       title: 'TLS host name verification fails',
       cause:
         "A member's certificate contains neither its IP address nor the DNS name that peers verify.",
-      remedy:
+      ...defineSettingChange(
         'Reissue the certificates with POD.SERVICE.NAMESPACE.svc.DOMAIN as a subject alternative name, and check that reverse DNS returns that name.',
+      ),
       onlyWhileOut: true,
     },
     {
@@ -338,8 +386,9 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
           .source,
       title: 'the TLS handshake between members fails',
       cause: 'A certificate is expired, unreadable or not trusted, or only some members use TLS.',
-      remedy:
-        'Check sslQuorum, ssl.quorum.keyStore and ssl.quorum.trustStore on every member, and the expiry dates of the certificates.',
+      ...defineSettingChange(
+        'Check sslQuorum, ssl.quorum.keyStore and ssl.quorum.trustStore on every member, and the expiry dates of the certificates. Correct what is wrong.',
+      ),
       onlyWhileOut: true,
     },
     {
@@ -348,8 +397,9 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       title: "the server's own SASL login fails",
       cause:
         'The server logs in with the JAAS section Server before it opens the client port, and that login failed.',
-      remedy:
+      ...defineSettingChange(
         'Check the section Server of the JAAS file against the quoted exception. With Kerberos, check that the keytab is readable and contains the principal (klist -k).',
+      ),
     },
     {
       code: 'sasl-failed',
@@ -360,8 +410,9 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       title: 'SASL authentication between members fails',
       cause:
         'The members have different credentials or quorum.auth settings, or the JAAS file is missing.',
-      remedy:
+      ...defineSettingChange(
         'Give every member the same quorum.auth settings and a JAAS file whose QuorumLearner and QuorumServer sections match.',
+      ),
       onlyWhileOut: true,
     },
     {
@@ -460,8 +511,14 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
         .source,
       title: 'a reconfiguration was rejected',
       cause: 'A majority of the new server list is not connected to the leader.',
-      remedy:
-        'Start the new members and wait until they have synced. Then add or remove one voter at a time.',
+      ...defineSteps(
+        RESTORE_QUORUM_FIRST,
+        createStep(
+          'configure',
+          'Start the new members and wait until they have synced. Then add or remove one voter at a time.',
+          { requires: ['quorum'] },
+        ),
+      ),
       symptom: true,
     },
     // The pattern accepts lengths of up to eight digits. A longer number means that ZooKeeper

@@ -1,7 +1,13 @@
 import type { TroubleshootingAdvice } from '../../model/profile.ts';
-import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
+import { FINDING_STEPS } from '../../problems/finding-remedies.ts';
 import { referToProcedure } from '../../problems/remedy.ts';
-import { VOLUME_REPAIR_HINT } from '../../problems/volume-repair.ts';
+import {
+  addRequirement,
+  createStep,
+  fillInSteps,
+  type Step,
+  VOLUME_REPAIR_HINT,
+} from '../../problems/steps.ts';
 import { isOneShotScan } from '../../quorum/conditions.ts';
 import {
   collectDigestResults,
@@ -16,6 +22,7 @@ import { formatDuration } from '../../util/pure/duration.ts';
 import { formatNameList, truncateList } from '../../util/pure/lists.ts';
 import { getRequiredDurationMs } from './durations.ts';
 import type { FindingWithoutSeverity } from './finding.ts';
+import { describeSteps } from './finding.ts';
 
 export function detectDivergedData({
   dataOffsets,
@@ -65,7 +72,7 @@ export function detectUncomparedData(evaluation: Evaluation): FindingWithoutSeve
 export function buildDivergenceFinding(
   { minority, compared }: Divergence,
   certainty: FindingWithoutSeverity['certainty'],
-  { discardData, recoveryGuide }: TroubleshootingAdvice,
+  advice: TroubleshootingAdvice,
 ): FindingWithoutSeverity {
   const names = formatNameList(minority);
   const reference = compared.find(({ name }) => !minority.includes(name));
@@ -76,10 +83,17 @@ export function buildDivergenceFinding(
       const amount = difference === 0 ? 'the same' : `${difference > 0 ? '+' : ''}${difference}`;
       return `${name}: number of entries at the same transaction, compared with ${reference?.name}: ${amount}`;
     });
-  const repair =
-    discardData === undefined
-      ? `${referToProcedure(recoveryGuide)} for ${names}`
-      : `in ${names}, one member at a time, ${discardData}, and delete the pod`;
+  const general = fillInSteps(FINDING_STEPS['data-diverged']);
+  const steps =
+    certainty === 'confirmed' && minority.length > 0
+      ? [
+          ...addRequirement('quorum', listRepairSteps(minority, advice)),
+          ...general.filter(({ requires }) => requires?.includes('no-quorum')),
+        ]
+      : [
+          ...general,
+          createStep('note', 'The runbook section data-diverged has the further steps.'),
+        ];
   const verb = certainty === 'confirmed' ? 'differs' : 'may differ';
   return {
     code: 'data-diverged',
@@ -91,9 +105,30 @@ export function buildDivergenceFinding(
     evidence: truncateList(evidence),
     cause:
       'A member that ran standalone, or that was restored from an old backup, can rejoin without a full copy of the data. The result of a read then depends on the member that answers it.',
-    remedy:
-      certainty === 'confirmed' && minority.length > 0
-        ? `Back up the data of all members, because each side can hold writes that the other lacks. If the majority has the data that you want to keep, then ${repair}. Restart no other member before that. ${VOLUME_REPAIR_HINT}`
-        : `${formatFindingRemedy('data-diverged')} The runbook section data-diverged has the further steps.`,
+    ...describeSteps('data-diverged', steps),
   };
+}
+
+function listRepairSteps(
+  minority: readonly string[],
+  { discardData, recoveryGuide }: TroubleshootingAdvice,
+): Step[] {
+  const [first = '', ...others] = minority;
+  const condition = 'If the majority has the data that you want to keep, then';
+  const backup = createStep(
+    'back-up',
+    'Back up the data of all members, because each side can hold writes that the other lacks. Restart no member before that.',
+  );
+  if (discardData === undefined) {
+    const text = `${condition} ${referToProcedure(recoveryGuide)} for ${formatNameList(minority)}.`;
+    return [backup, createStep('follow-guide', text)];
+  }
+  const repetition =
+    others.length === 0 ? '' : ' Wait until it has rejoined, and run diagnose again.';
+  return [
+    backup,
+    createStep('discard-data', `${condition} in ${first}, ${discardData}.`),
+    VOLUME_REPAIR_HINT,
+    createStep('restart', `Delete the pod ${first}, and restart no other member.${repetition}`),
+  ];
 }

@@ -5,6 +5,8 @@ import {
   type FindingCode,
   REDUCED_SEVERITY_BY_FINDING_CODE,
 } from '../../problems/findings.ts';
+import { describeRemedy } from '../../problems/select-steps.ts';
+import type { Steps } from '../../problems/steps.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 
 /**
@@ -23,6 +25,7 @@ export interface FindingWithoutSeverity {
   readonly evidence: readonly string[];
   readonly cause: string;
   readonly remedy: string;
+  readonly steps?: Steps;
   /**
    * The codes of findings that can be the root cause of this one. The first of them that was also
    * detected is moved ahead of this finding in the report.
@@ -32,7 +35,18 @@ export interface FindingWithoutSeverity {
   readonly unansweredPeers?: readonly string[];
 }
 
-export type CauseAndRemedy = Pick<FindingWithoutSeverity, 'cause' | 'remedy' | 'explainedBy'>;
+export type CauseAndRemedy = Pick<
+  FindingWithoutSeverity,
+  'cause' | 'remedy' | 'steps' | 'explainedBy'
+>;
+
+/** Returns the fields of a finding whose remedy has several steps, from which `diagnose` selects by the ensemble's state. */
+export function describeSteps(
+  code: FindingCode,
+  steps: Steps,
+): Pick<FindingWithoutSeverity, 'remedy' | 'steps'> {
+  return { remedy: describeRemedy(steps, code, 'unknown'), steps };
+}
 
 /**
  * Returns how certain it is that an unlisted socket does not exist. The result is only `suspected`
@@ -65,7 +79,7 @@ export function assignSeveritiesAndSort(drafts: readonly FindingWithoutSeverity[
   return FINDING_CODES.flatMap(({ code, severity }) =>
     drafts
       .filter((draft) => draft.code === code)
-      .map(({ hasReducedSeverity, certainty, summary, evidence, cause, remedy }) => ({
+      .map(({ hasReducedSeverity, certainty, summary, evidence, cause, remedy, steps }) => ({
         code,
         certainty,
         summary,
@@ -75,6 +89,7 @@ export function assignSeveritiesAndSort(drafts: readonly FindingWithoutSeverity[
         evidence: [...evidence],
         cause,
         remedy,
+        ...(steps && { steps }),
       })),
   );
 }

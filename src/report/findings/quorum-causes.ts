@@ -229,10 +229,10 @@ function explainTimeouts(evaluation: Evaluation): CauseAndRemedy | null {
     ...listConnectFailures(evaluation, 'timeout'),
   ]).filter(({ address }) => !includesPeer(absent, address));
   if (targets.length === 0) return null;
-  const { cause, remedy } = explainDroppedPackets(evaluation, targets);
+  const { cause, ...advice } = explainDroppedPackets(evaluation, targets);
   return {
     cause: `Connection attempts get no response from ${formatPeerEndpoints(evaluation, targets)}. ${cause}`,
-    remedy,
+    ...advice,
     explainedBy: ['stale-peer-address', 'peer-connecting'],
   };
 }

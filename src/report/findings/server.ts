@@ -1,6 +1,7 @@
 import { isPeerPort, type PortSpec } from '../../model/profile.ts';
 import { formatOwner, isLoopback, isWildcard } from '../../model/socket.ts';
-import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
+import { FINDING_STEPS, formatFindingRemedy } from '../../problems/finding-remedies.ts';
+import { fillInSteps } from '../../problems/steps.ts';
 import { hasConditionLasted } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { getListenerState } from '../../quorum/local/in-quorum.ts';
@@ -9,6 +10,7 @@ import { formatDuration } from '../../util/pure/duration.ts';
 import { formatNameList } from '../../util/pure/lists.ts';
 import { formatPortNumbersForRole, formatSocketEvidence, formatSockets } from '../format.ts';
 import {
+  describeSteps,
   type FindingWithoutSeverity,
   getCertaintyThatSocketIsAbsent,
   type ProblemDetector,
@@ -238,6 +240,6 @@ function detectExpiringCertificate({
     evidence: [`valid from ${notBefore} to ${notAfter}`],
     cause:
       'The certificate was not renewed in time, or the renewed file has not reached this pod. After it expires, existing connections keep working but new connections fail.',
-    remedy: formatFindingRemedy('certificate-expiring'),
+    ...describeSteps('certificate-expiring', fillInSteps(FINDING_STEPS['certificate-expiring'])),
   };
 }

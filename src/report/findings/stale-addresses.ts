@@ -1,6 +1,9 @@
 /** Detects that the server still uses the address that a member had before its pod was replaced. */
-import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
+
+import type { TroubleshootingAdvice } from '../../model/profile.ts';
+import { FINDING_STEPS } from '../../problems/finding-remedies.ts';
 import type { FindingCode } from '../../problems/findings.ts';
+import { addRequirement, createStep, fillInSteps, type Step } from '../../problems/steps.ts';
 import { isOneShotScan } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import type { OldAddress } from '../../quorum/local/old-addresses.ts';
@@ -12,6 +15,7 @@ import { formatNameList, truncateList } from '../../util/pure/lists.ts';
 import { formatSocketEvidence } from '../format.ts';
 import { getRequiredDurationMs } from './durations.ts';
 import type { CauseAndRemedy, FindingWithoutSeverity } from './finding.ts';
+import { describeSteps } from './finding.ts';
 import { formatDnsResults } from './member-dns.ts';
 import { isTargetSuperseded } from './peer-facts.ts';
 
@@ -85,22 +89,32 @@ const STATEMENTS = {
   replication: 'the replica cannot sync with its primary at',
 };
 
-/** The system's own repair comes first, because a restart does not help a server that stores the addresses. */
 export function explainStaleAddresses(
   stale: readonly OldAddress[],
   { settings, addressHistory, members }: Evaluation,
 ): CauseAndRemedy {
-  const { resolvesNames, staleAddress, stalePrimary } = settings.profile.advice;
-  const repairs = [
-    stale.some(({ source }) => source !== 'replication') && staleAddress,
-    stale.some(({ source }) => source === 'replication') && stalePrimary,
-    formatFindingRemedy('stale-peer-address', { NOTE: resolvesNames }),
-  ];
+  const sources = {
+    hasOldPeer: stale.some(({ source }) => source !== 'replication'),
+    hasOldPrimary: stale.some(({ source }) => source === 'replication'),
+  };
   const areOwnersKnown = stale.every(
     ({ address }) => findFormerAddressOwner(addressHistory, members, address) !== null,
   );
   return {
     cause: `The peer's pod was replaced and got another address, and this server still uses the one it resolved before${areOwnersKnown ? '' : "; or quorum-probe's list of members is out of date"}.`,
-    remedy: repairs.filter(Boolean).join(' '),
+    ...describeSteps('stale-peer-address', listStaleAddressSteps(settings.profile.advice, sources)),
   };
+}
+
+/** The system's own repair comes first, because a restart does not help a server that stores the addresses. */
+export function listStaleAddressSteps(
+  { resolvesNames, staleAddress, staleAddressNeedsQuorum, stalePrimary }: TroubleshootingAdvice,
+  { hasOldPeer, hasOldPrimary }: { readonly hasOldPeer: boolean; readonly hasOldPrimary: boolean },
+): Step[] {
+  const forget = hasOldPeer && staleAddress ? [createStep('configure', staleAddress)] : [];
+  return [
+    ...(staleAddressNeedsQuorum ? addRequirement('quorum', forget) : forget),
+    ...(hasOldPrimary && stalePrimary ? [createStep('force', stalePrimary)] : []),
+    ...fillInSteps(FINDING_STEPS['stale-peer-address'], { NOTE: resolvesNames }),
+  ];
 }

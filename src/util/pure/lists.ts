@@ -23,3 +23,9 @@ export function formatFirstItems<Item>(
   const more = items.length - shown.length;
   return more > 0 ? [...shown, `and ${more} more`] : shown;
 }
+
+/** Joins names for a sentence: `a`, `a and b`, `a, b and c`. */
+export function joinWithAnd(names: readonly string[]): string {
+  if (names.length < 2) return names[0] ?? '';
+  return `${names.slice(0, -1).join(', ')} and ${names.at(-1) ?? ''}`;
+}

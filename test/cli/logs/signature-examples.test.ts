@@ -6,7 +6,10 @@ import * as z from 'zod';
 import { explainLoggedError } from '../../../src/cli/inspection/analyze/explanations.ts';
 import { createLogScanner } from '../../../src/cli/logs/scanner.ts';
 import type { LogRules } from '../../../src/model/log-schema.ts';
+import { createGeneralState } from '../../../src/problems/repair-state.ts';
+import { selectSteps } from '../../../src/problems/select-steps.ts';
 import { PROFILES } from '../../../src/profiles/index.ts';
+import { readSignatureSteps } from '../../../src/report/text-remedies.ts';
 import {
   createTempFolder,
   LOG_FIXTURES,
@@ -56,10 +59,13 @@ for (const [profile, examples] of Object.entries(EXAMPLES)) {
       const path = join(createTempFolder(t), 'log');
       writeFileSync(path, positives[0] ?? '');
       const { out } = await runDiagnoseWith(['--log', path, '--profile', profile]);
-      const { remedy } = explainLoggedError('', { signature, lines: [] }, true);
-      // A rebuild starts with a check that changes nothing, so its steps may follow the first screen.
-      const [steps = ''] = signature.rebuild ? remedy.split('. ') : [remedy];
-      assert.ok(takeFirstScreen(out).replace(/\s+/g, ' ').includes(steps), out);
+      // The later steps of a long repair may follow the first screen.
+      const [first] = selectSteps(
+        readSignatureSteps(signature),
+        createGeneralState(code, 'unknown'),
+      );
+      const sentence = first?.text.split('. ', 1)[0] ?? assert.fail();
+      assert.ok(takeFirstScreen(out).replace(/\s+/g, ' ').includes(sentence), out);
     });
   }
 }
@@ -87,9 +93,9 @@ test('a conflict that both sides log is suspected, and the remedy first finds th
     /^(?:cluster-id-mismatch|duplicate-myid|epoch-ahead-of-leader|removed-member-connects|peer-cluster-name-mismatch|address-already-in-ring|cookie-mismatch|cluster-membership-conflict|flow-mismatch)$/;
   const signatures = Object.keys(EXAMPLES).flatMap((profile) => getRules(profile).signatures);
   for (const signature of signatures.filter(({ code }) => conflicts.test(code))) {
-    const { certainty, remedy, code } = explainLoggedError('a-0', { signature, lines: [] }, true);
+    const { certainty, steps, code } = explainLoggedError('a-0', { signature, lines: [] }, true);
     assert.equal(certainty, 'suspected', code);
-    assert.match(remedy.split(/\bmove\b/)[0] ?? '', /find the faulty side first/i, code);
+    assert.match(steps[0]?.text ?? '', /find the faulty side first/i, code);
   }
 });
 

@@ -1,14 +1,15 @@
 // test/lab/logs/record.ts recorded the fixtures from real servers. Each is named CODE.txt or CODE.VARIANT.txt.
 // A log without a known error is named healthy, or recovered if it has errors that no longer matter,
 // or out if it does not show a join.
+
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { readLogLines } from '../../../src/cli/logs/lines.ts';
 import { createLogScanner } from '../../../src/cli/logs/scanner.ts';
-import { REPLACE_POD_ADVICE } from '../../../src/problems/remedy.ts';
-import { VOLUME_REPAIR_HINT } from '../../../src/problems/volume-repair.ts';
+import { REPLACE_PODS } from '../../../src/problems/restart-steps.ts';
+import { VOLUME_REPAIR_HINT } from '../../../src/problems/steps.ts';
 import { PROFILES } from '../../../src/profiles/index.ts';
 import { ZOOKEEPER_LOG_RULES } from '../../../src/profiles/logs/zookeeper.ts';
 import { LOG_FIXTURES, readLogFixture } from '../inspection/fake-cluster.ts';
@@ -84,9 +85,9 @@ const KEEP_ALL_WRITES = ['transaction-log-truncated', 'data-dirs-mixed-up'];
 
 test('a remedy checks the quorum before it moves data, and never deletes data', () => {
   for (const { code, remedy } of SIGNATURES) {
-    assert.doesNotMatch(remedy.replace(REPLACE_POD_ADVICE, ''), /\b(?:delete|rm)\b/i, code);
-    if (/\bmove\b/.test(remedy) && !KEEP_ALL_WRITES.includes(code))
-      assert.match(remedy, /(?:have|needs) a quorum.*\bmove\b/, code);
+    assert.doesNotMatch(remedy.replace(REPLACE_PODS.text, ''), /\b(?:delete|rm)\b/i, code);
+    if (/\bmove\b/i.test(remedy) && !KEEP_ALL_WRITES.includes(code))
+      assert.match(remedy, /(?:have|needs) a quorum.*\bmove\b/i, code);
   }
 });
 
@@ -94,10 +95,11 @@ test('a remedy that changes a file on the volume says how to reach the volume', 
   const changesFile =
     /\b(?:move|rename|edit|delete)\b|\b(?:set|write|correct)\b[^.]*\b(?:myid|owner)\b|restore an? (?:intact copy|backup)|\.sh format|--fix/i;
   const changing = SIGNATURES.filter(({ remedy }) =>
-    changesFile.test(remedy.replace(REPLACE_POD_ADVICE, '')),
+    changesFile.test(remedy.replace(REPLACE_PODS.text, '')),
   );
   assert.ok(changing.length > 20);
-  for (const { code, remedy } of changing) assert.ok(remedy.endsWith(VOLUME_REPAIR_HINT), code);
+  for (const { code, remedy } of changing)
+    assert.ok(remedy.includes(VOLUME_REPAIR_HINT.text), code);
 });
 
 test('every profile with signatures tracks starting, joining and leaving', () => {

@@ -3,13 +3,12 @@ import { test } from 'node:test';
 import { advisesChangingData } from '../../../src/cli/inspection/analyze/causes/volume-causes.ts';
 import { createDiagnosedProblem } from '../../../src/cli/inspection/analyze/evaluate-member.ts';
 import type { LogSignature } from '../../../src/model/log-schema.ts';
-import { VOLUME_REPAIR_HINT } from '../../../src/problems/volume-repair.ts';
+import { VOLUME_REPAIR_HINT } from '../../../src/problems/steps.ts';
 import { PROFILES } from '../../../src/profiles/index.ts';
 
 function changesData(fields: Pick<LogSignature, 'remedy' | 'changesData'>): boolean {
   const signature = { code: 'custom', pattern: 'x', title: 'x', cause: 'x', ...fields };
-  // A saved folder can hold an earlier remedy than the profile does.
-  const texts = { headline: '', summary: '', cause: '', remedy: 'An earlier remedy.' };
+  const texts = { headline: '', summary: '', cause: '', steps: [] };
   const problem = createDiagnosedProblem({ code: 'custom', members: [], evidence: [], ...texts });
   return advisesChangingData(problem, { logs: { signatures: [signature] } });
 }
@@ -20,13 +19,14 @@ test('a field of the signature, and not the wording, marks a remedy that changes
 });
 
 test('a profile that an earlier release printed is recognized by the hint', () => {
-  assert.equal(changesData({ remedy: `Rename the lock file. ${VOLUME_REPAIR_HINT}` }), true);
+  assert.equal(changesData({ remedy: `Rename the lock file. ${VOLUME_REPAIR_HINT.text}` }), true);
 });
 
 test('every built-in remedy that repairs a volume has the field', () => {
   for (const { name, logs } of PROFILES.values()) {
     for (const { code, remedy, changesData } of logs?.signatures ?? []) {
-      if (remedy.includes(VOLUME_REPAIR_HINT)) assert.equal(changesData, true, `${name} ${code}`);
+      if (remedy.includes(VOLUME_REPAIR_HINT.text))
+        assert.equal(changesData, true, `${name} ${code}`);
     }
   }
 });

@@ -504,7 +504,7 @@ const SPLIT_BRAIN = {
   headline: '',
   summary: '',
   cause: '',
-  remedy: '',
+  steps: [],
 } as const;
 const NO_ELECTION = { canElect: false };
 const ZERO_BUDGET = { pods: THREE.voters, name: 'zk', limit: 'maxUnavailable: 0', evictable: 0 };
@@ -571,8 +571,16 @@ test('a new voter whose election port stays closed is refused before anything ch
 
 test("a refusal during a resize quotes the new voter's fault instead of the differing lists", async () => {
   const cause = { ...SPLIT_BRAIN, members: ['zk-3'] };
-  const lists = { ...cause, code: 'voter-lists-differ', remedy: 'Run rollout.' } as const;
-  const own = { ...cause, code: 'hung', remedy: 'Take a thread dump.' } as const;
+  const lists = {
+    ...cause,
+    code: 'voter-lists-differ',
+    steps: [{ action: 'restart', text: 'Run rollout.' }],
+  } as const;
+  const own = {
+    ...cause,
+    code: 'hung',
+    steps: [{ action: 'check', text: 'Take a thread dump.' }],
+  } as const;
   const pods = [...HEALTHY, { ...UPDATED, ...NO_ELECTION }];
   assert.match((await simulate({ pods, set: { causes: [lists, own] } })).message, /thread dump/);
   assert.match((await simulate({ pods, set: { causes: [lists] } })).message, /Run diagnose/);
@@ -687,7 +695,7 @@ test('the command line takes one StatefulSet in the forms that kubectl accepts',
 });
 
 function createCause(code: string, headline: string, severity: 'info' | 'critical') {
-  const texts = { summary: '', cause: '', remedy: '', evidence: [] };
+  const texts = { summary: '', cause: '', steps: [], evidence: [] };
   return createDiagnosedProblem({ ...texts, code, headline, severity, members: ['zk-1'] });
 }
 
@@ -957,7 +965,7 @@ test('a NetworkPolicy does not end the rollout while the member that has joined 
     headline: '',
     summary: '',
     cause: '',
-    remedy: '',
+    steps: [],
     evidence: [],
   });
   const isCertainDuring = (fromMs: number, toMs: number) =>

@@ -81,7 +81,7 @@ test('rollout names the sidecar of a Pending pod and the way back, and evicts no
   assert.deepEqual([outcome, evicted], ['timeout', ['zookeeper-0']]);
   assert.match(
     text,
-    /\[0:0\d\] No node has accepted zookeeper-0.*\n {2}kubectl delete mutating\S+ prod-quorum-probe-zk-zookeeper.*\n {2}kubectl delete pod zookeeper-0/,
+    /\[0:0\d\] No node has accepted zookeeper-0.*\n {2}kubectl delete mutating\S+ prod-quorum-probe-zk-zookeeper.*\n {2}kubectl delete pod zookeeper-0/s,
   );
   assert.match(text, /timed out .*cannot be scheduled with the quorum-probe sidecar/);
 });
@@ -105,7 +105,7 @@ test('diagnose advises changing the template if the sidecar is part of it', asyn
   const { headline, remedy, commands } = await diagnosePendingPod(members, WITH_SIDECAR.spec);
   assert.match(headline, /with the quorum-probe sidecar, which requests/);
   assert.match(remedy, /inject --sidecar-resources.*inject --remove/);
-  assert.equal(commands, undefined);
+  assert.deepEqual(commands, ['kubectl delete pod zookeeper-0 -n zk']);
 });
 
 test('diagnose does not blame the sidecar if the server has grown too, or for another constraint', async () => {

@@ -106,7 +106,7 @@ clusterCase(
         output,
         /Warning: the requests of .* grow by memory=.* has only memory=\d+Mi free/,
       );
-      assert.match(output, /No node has accepted .*\n +kubectl delete mutatingadmissionpolicy/);
+      assert.match(output, /No node has accepted .*\n +kubectl delete mutatingadmissionpolicy/s);
       await expectFirstScreen(namespace, 'pod-unschedulable', /sidecar from the admission policy/);
       const { causes } = JSON.parse((await diagnose(namespace, ['--json'])).out);
       const [removal, deletion] = causes[0].commands;

@@ -105,11 +105,7 @@ async function repairRejectedPod(shell: Shell, namespace: string): Promise<void>
     container: { resources: { requests: REQUESTS, limits: LIMITS } },
   });
   await shell.run('kubectl delete pod zookeeper-0');
-  await expectFirstScreen(
-    namespace,
-    'pod-creation-failed',
-    /Delete the policy with the first command/,
-  );
+  await expectFirstScreen(namespace, 'pod-creation-failed', /Delete the policy, and stop no other/);
   const { out } = await diagnose(namespace);
   const [removal = ''] = /kubectl .*/.exec(out) ?? [];
   assert.match(removal, /^kubectl delete mutatingadmissionpolicy/);

@@ -1,7 +1,8 @@
 // A liveness probe that asks a closed port kills every working server about a minute after its start.
+
 import assert from 'node:assert/strict';
-import { selectPlan } from '../../../src/cli/inspection/analyze/plan.ts';
 import { diagnosisSchema } from '../../../src/cli/inspection/analyze/schema.ts';
+import { listPlanCommands } from '../../cli/inspection/analyze/plan-commands.ts';
 import { eventually } from '../../support/eventually.ts';
 import { ALL_PODS, changeTemplate } from '../faults/ensemble.ts';
 import { withNamespace } from '../faults/fault.ts';
@@ -31,12 +32,12 @@ clusterCase(
           return isBetweenKills ? diagnosis : null;
         },
       });
-      const plan = selectPlan(causes);
-      console.log(`  ${[summary, plan?.remedy, ...(plan?.commands ?? [])].join('\n  ')}`);
-      assert.deepEqual([health, plan?.code], ['not-healthy', 'liveness-probe-failed']);
-      assert.match(plan?.commands?.join('\n') ?? '', /rollout undo/);
+      const commands = listPlanCommands(causes);
+      console.log(`  ${[summary, ...commands].join('\n  ')}`);
+      assert.deepEqual([health, causes[0]?.code], ['not-healthy', 'liveness-probe-failed']);
+      assert.match(commands.join('\n'), /rollout undo/);
       const shell = await openShell(namespace);
-      for (const command of plan?.commands ?? []) await shell.run(command);
+      for (const command of commands) await shell.run(command);
       const evicted = await completeRollout(namespace);
       await waitForFirstLine(namespace, { line: HEALTHY, code: 0 });
       return `printed the rollback, and rollout replaced ${evicted.join(', ')}`;

@@ -6,7 +6,9 @@ import assert from 'node:assert/strict';
 import { diagnosisSchema } from '../../../src/cli/inspection/analyze/schema.ts';
 import { runDiagnoseWith } from '../../cli/inspection/fake-cluster.ts';
 
+/** The cause, its proof and the fix are in the first lines, and all commands fit on one screen of a terminal. */
 const FIRST_SCREEN_LINES = 12;
+const TERMINAL_LINES = 24;
 /** Matches a command that changes a named object, up to the end of its clause. */
 const CHANGING_COMMAND =
   /(?:kubectl (?:delete|edit|label|patch|scale|rollout undo)|quorum-probe rollout) (?:pod|service|statefulset|configmap)[ /][a-z][^,."]*/g;
@@ -36,7 +38,8 @@ const UNKNOWN_ID_ERROR = /My id 7 not in the peer list/;
 const BIND_ERROR = /BindException: Cannot assign requested address/;
 const OWN_ID_ERROR = /a server with our own ID/;
 const WRITE_ERROR = /Cannot write to data directory \/data\/version-2/;
-const RESYNC = /have a quorum.*move version-2/;
+const RESYNC = /have a quorum.*Move version-2/;
+const DELETE_LAST_POD = ROLLBACK.slice(1);
 
 /** The server blames its files, but the new template wrote or moved them, so no repair of the volume would last. */
 function blameTemplate(evidence: RegExp): FirstScreen {
@@ -54,8 +57,14 @@ const SERVER_SCREENS = {
     cause: 'corrupt-snapshot',
     proof: /Not able to find valid snapshots/,
     fix: RESYNC,
+    commands: DELETE_LAST_POD,
   },
-  'epoch-mismatch': { cause: 'epoch-mismatch', proof: EPOCH_ERROR, fix: RESYNC },
+  'epoch-mismatch': {
+    cause: 'epoch-mismatch',
+    proof: EPOCH_ERROR,
+    fix: RESYNC,
+    commands: DELETE_LAST_POD,
+  },
   'myid-not-in-server-list': {
     cause: 'myid-not-in-server-list',
     proof: UNKNOWN_ID_ERROR,
@@ -111,7 +120,7 @@ const SERVER_SCREENS = {
   'other-server-list': {
     cause: 'voter-lists-differ',
     proof: /the list of zookeeper-2 differs/,
-    fix: /do Change no file yet.*Compare the member lists/,
+    fix: /not confirmed.*Compare the member lists/,
     commands: ROLLBACK,
   },
   // All three servers accept writes, so a backup must precede the correction of their lists.
@@ -133,7 +142,12 @@ const SERVER_SCREENS = {
   'etcd-data-lost': {
     cause: 'member-data-lost',
     proof: /has already been bootstrapped/,
-    fix: /have a quorum.*member remove/,
+    fix: /have a quorum.*state to existing/,
+    commands: [
+      `kubectl patch statefulset/etcd --type=merge -p '{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}'`,
+      'kubectl set env statefulset/etcd -c etcd ETCD_INITIAL_CLUSTER_STATE=existing',
+      'kubectl delete pod etcd-2',
+    ],
   },
 } satisfies Record<string, FirstScreen>;
 
@@ -274,6 +288,7 @@ const SERVICE_SCREENS = {
     cause: 'pod-not-selected',
     proof: /app=zookeeper/,
     fix: /kubectl label pod zookeeper-2 --overwrite app=zookeeper/,
+    commands: ['kubectl label pod zookeeper-2 --overwrite app=zookeeper'],
   },
   'dns-unavailable': {
     cause: 'dns-unavailable',
@@ -292,7 +307,7 @@ const RESIZE_SCREENS = {
   'resize-leader-has-old-list': {
     cause: 'voter-lists-differ',
     proof: /zookeeper-0 and zookeeper-3 cannot join/,
-    fix: /kubectl delete pod zookeeper-1 -n \S+, so that this leader/,
+    fix: /delete zookeeper-1, so that this leader/,
     commands: ['kubectl delete pod zookeeper-1'],
   },
   'scaled-below-voters': {
@@ -317,16 +332,16 @@ const RESIZE_SCREENS = {
 const VIEWER_SCREENS = {
   'corrupt-snapshot.viewer': {
     ...SERVER_SCREENS['corrupt-snapshot'],
-    fix: /First check that the other members have a quorum.*move version-2/,
+    fix: /Check that the other members have a quorum.*Move version-2/,
   },
   'epoch-mismatch.viewer': {
     ...SERVER_SCREENS['epoch-mismatch'],
-    fix: /First check that the other members have a quorum.*move version-2/,
+    fix: /Check that the other members have a quorum.*Move version-2/,
   },
   'myid-not-in-server-list.viewer': SERVER_SCREENS['myid-not-in-server-list'],
   'own-address-not-local.viewer': {
     ...SERVER_SCREENS['own-address-not-local'],
-    fix: /change no file yet.*explain own-address-not-local/,
+    fix: /change no file.*explain own-address-not-local/,
   },
   'duplicate-myid.viewer': SERVER_SCREENS['duplicate-myid'],
   'data-dir-not-writable.viewer': SERVER_SCREENS['data-dir-not-writable'],
@@ -371,7 +386,8 @@ export async function assertFirstScreen(folder: string, expected: FirstScreen): 
     expected.commands ?? [],
     out,
   );
-  for (const command of commands) assert.ok(screen.includes(command), out);
+  const terminal = out.split('\n', TERMINAL_LINES).join('\n');
+  for (const command of commands) assert.ok(terminal.includes(command), out);
   for (const [command] of JSON.stringify(causes).matchAll(CHANGING_COMMAND))
     assert.match(command, / -n /, 'a pasted command would act in the current namespace');
   if (expected.evidence !== undefined)

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { appendFile, readdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { formatRemedy } from '../../../src/problems/cause-remedies.ts';
+import { listCauseSteps } from '../../../src/problems/cause-remedies.ts';
 import { PROFILES } from '../../../src/profiles/index.ts';
 import { run } from '../../support/programs.ts';
 import { createEnsemble, type Ensemble } from '../harness/ensemble.ts';
@@ -136,7 +136,7 @@ async function fixAppendOnlyFiles(directory: string): Promise<void> {
 
 /** Returns the keys that a repaired copy of the damaged member's files has, and that the replica lacks. */
 async function compareCopy(remedy: string, damaged: Member, replica: Member): Promise<string[]> {
-  assert.match(remedy, /first run redis-check-aof --fix on a copy.*compare its keys/);
+  assert.match(remedy, /run redis-check-aof --fix on a copy.*compare its keys/);
   const directory = `${damaged.directory}-copy`;
   await run('cp', ['-a', damaged.directory, directory]);
   await fixAppendOnlyFiles(directory);
@@ -199,7 +199,7 @@ for (const mode of ['FORCE', 'TAKEOVER']) {
     assert.deepEqual(await compareCopy(remedy, master, replica), []);
     assert.match(
       remedy,
-      new RegExp(`FAILOVER ${mode} on that replica.*move the append-only files`),
+      new RegExp(`FAILOVER ${mode} on that replica.*Move the append-only files`),
     );
     assert.equal(await send(replica, `CLUSTER FAILOVER ${mode}`), 'OK');
     await resync(ensemble, 'appendonlydir');
@@ -235,7 +235,7 @@ test('a damaged append-only file is replaced after the failover of Sentinel', {
   await writeKeys(getMember(ensemble, 0), KEYS, 2);
   const remedy = await damageRecord(ensemble, '{b}50');
   assert.deepEqual(await compareCopy(remedy, getMember(ensemble, 0), getMember(ensemble, 1)), []);
-  assert.match(remedy, /With Sentinel, wait for its failover.*move the append-only files/);
+  assert.match(remedy, /With Sentinel, wait for its failover.*Move the append-only files/);
   await resync(ensemble, 'appendonlydir');
 });
 
@@ -270,7 +270,7 @@ test('--cluster fix closes an open slot and keeps its keys', { skip }, async (t)
   await send(target, `CLUSTER SETSLOT ${slot} IMPORTING ${await send(source, 'CLUSTER MYID')}`);
   await send(source, `CLUSTER SETSLOT ${slot} MIGRATING ${await send(target, 'CLUSTER MYID')}`);
   assert.equal(await send(source, `MIGRATE ${target.pod.address} 6379 ${KEYS[0]} 0 5000`), 'OK');
-  assert.match(formatRemedy('slot-migration-open'), /--cluster fix/);
+  assert.match(listCauseSteps('slot-migration-open')[0]?.text ?? '', /--cluster fix/);
   const fix = ['redis-cli', '--cluster', 'fix', `${source.pod.address}:6379`];
   assert.notEqual(await runInPod(source, fix, 60), null);
   const count = await runInPod(source, ['redis-cli', '-c', 'EXISTS', ...KEYS], 30);

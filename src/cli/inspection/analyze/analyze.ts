@@ -16,9 +16,10 @@ import type { PortDifference } from '../collect/ports-in-use.ts';
 import { compareMemberData } from './causes/divergence-causes.ts';
 import { listNewPods } from './causes/dns-causes.ts';
 import { findSplitBrain } from './causes/membership-causes.ts';
-import { addStrategyPatch, findPodFailureCauses } from './causes/pod-causes.ts';
+import { findPodFailureCauses } from './causes/pod-causes.ts';
 import { blamePolicyForRejection } from './causes/policy-causes.ts';
 import { findRankedFailureCauses } from './causes.ts';
+import { classifyMembers } from './change-members.ts';
 import { addChanges } from './change-ranking.ts';
 import type { RestartLoop } from './containers.ts';
 import { describeUnreadEnsemble, listSteadyMembers } from './ensemble-facts.ts';
@@ -32,6 +33,7 @@ import {
   isMemberDown,
   type ParsedMemberData,
 } from './evaluate-member.ts';
+import { assessClusterState, fitRemedy } from './fit-remedies.ts';
 import { adaptMeshAdvice, describeMeshResources } from './mesh-advice.ts';
 import { listObservations } from './observations.ts';
 import { analyzeNetworkPaths } from './paths.ts';
@@ -41,6 +43,7 @@ import { isQuorumConfirmed } from './quorum-evidence.ts';
 import { isQuorumLossReported } from './reported-outages.ts';
 import { findRestartLoops } from './restart-loops.ts';
 import type { DiagnosedMember, DiagnosedProblem, EnsembleDiagnosis, Health } from './schema.ts';
+import { reportProblem } from './schema.ts';
 import { joinSummary, type SummaryParts, summarizeDiagnosis } from './summary.ts';
 import { blameSidecarForPendingPod } from './unscheduled-sidecar.ts';
 
@@ -145,13 +148,11 @@ export function analyzeEnsemble(evidence: ParsedEnsembleData): EnsembleAnalysis 
   // failure but cannot prove one.
   const health = determineHealth(evidence, context, ensemble, findRankedFailureCauses(context, []));
   const ranked = findRankedFailureCauses(context, findPodFailureCauses(context))
-    .map((cause) => addStrategyPatch(cause, evidence.strategyPatch))
     .map((cause) => adaptPolicyAdvice(cause, members, evidence.namespace))
     .map((cause) => blamePolicyForRejection(cause, members, evidence))
     .map((cause) => blameSidecarForPendingPod(cause, members, evidence))
     .map((cause) => adaptMeshAdvice(cause, meshResources, context));
-  const causes =
-    health === 'healthy' ? ranked : buildPlan(addChanges(ranked, context, evidence), context);
+  const causes = planRepair(ranked, context, evidence.changes, health);
   const kinds = members.flatMap(({ report }) => report?.mesh.kind ?? []);
   if (meshResources?.isAmbient) kinds.push('istio-ambient');
   const summaryParts = summarizeDiagnosis({
@@ -176,7 +177,7 @@ export function analyzeEnsemble(evidence: ParsedEnsembleData): EnsembleAnalysis 
         ? { members: size.members, by: size.by }
         : { members: null, by: size.reason },
     mesh: kinds.find((kind) => kind !== 'none' && kind !== 'unknown') ?? kinds[0] ?? 'unknown',
-    causes,
+    causes: causes.map(reportProblem),
     members: members.map((member) =>
       toDiagnosedMember(member, listObservations(member, context, causes)),
     ),
@@ -194,6 +195,21 @@ export function analyzeEnsemble(evidence: ParsedEnsembleData): EnsembleAnalysis 
     restartLoops,
     splitBrain: findSplitBrain(context)[0] ?? null,
   };
+}
+
+/** Adds the changes that may have caused a failure, and selects the steps of each cause. */
+function planRepair(
+  ranked: readonly DiagnosedProblem[],
+  context: AnalysisContext,
+  history: ParsedEnsembleData['changes'],
+  health: Health,
+): readonly DiagnosedProblem[] {
+  const members = history ? classifyMembers(context, history, ranked) : [];
+  const cluster = assessClusterState(context, history?.set ?? null, members);
+  const fit = (cause: DiagnosedProblem) => fitRemedy(cause, context, cluster);
+  if (health === 'healthy') return ranked.map(fit);
+  const causes = history ? addChanges(ranked, context, { history, members, cluster }) : ranked;
+  return buildPlan(causes.map(fit), context);
 }
 
 /** The releases that saved no ages of pods did not save their volumes either. */

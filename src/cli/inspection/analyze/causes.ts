@@ -1,6 +1,7 @@
 /** Runs every finder of causes, and passes the results to the ranking. */
 
 import { hasRole } from '../../../problems/findings.ts';
+import { readProblemSteps } from '../../../report/text-remedies.ts';
 import { findDeniedPeerPorts, findFailedZtunnels } from './causes/ambient-causes.ts';
 import { findClientServiceFaults } from './causes/client-service-causes.ts';
 import { findDivergedData } from './causes/divergence-causes.ts';
@@ -62,7 +63,6 @@ import {
   mayDiscardWrites,
   rankCauses,
 } from './ranking.ts';
-import { assessRepairState, fitRemedyToState } from './repair-state.ts';
 import { findUnseenOutages, isIndependentOutage } from './reported-outages.ts';
 import type { DiagnosedProblem } from './schema.ts';
 import { putFailingMemberFirst, verifyCause } from './verify-causes.ts';
@@ -75,17 +75,21 @@ export function findRankedFailureCauses(
   analysis: AnalysisContext,
   podCauses: readonly DiagnosedProblem[],
 ): DiagnosedProblem[] {
-  const resources = analysis.surroundings.map((finding) =>
-    createDiagnosedProblem({ ...finding, certainty: 'suspected', members: [] }),
+  const resources = analysis.surroundings.map(({ remedy, ...finding }) =>
+    createDiagnosedProblem({
+      ...finding,
+      steps: readProblemSteps({ ...finding, remedy }, analysis.profile.advice),
+      certainty: 'suspected',
+      members: [],
+    }),
   );
   const context = {
     ...analysis,
     podCauses,
     resources: [...resources, ...listPolicyDoubts(analysis)],
   };
-  const repair = assessRepairState(context);
   const candidates = addSidecarFindings(listCandidates(context), context).flatMap((candidate) => {
-    const cause = verifyCause(fitRemedyToState(candidate.cause, context, repair), context);
+    const cause = verifyCause(candidate.cause, context);
     return cause === null ? [] : { ...candidate, cause };
   });
   // The page has named this outage, so it leads among the observed causes.

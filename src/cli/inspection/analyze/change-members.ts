@@ -1,10 +1,12 @@
 /** Decides which members count as failing and as working if a change is suspected. */
+
 import { getStopRequirements } from '../../../collectors/server/stop-requirements.ts';
 import { hasRole } from '../../../problems/findings.ts';
-import type { RepairState } from '../../../problems/quorum-remedies.ts';
+import type { ClusterState, PodState } from '../../../problems/repair-state.ts';
 import type { ChangeHistory } from '../collect/change-history.ts';
 import { isDnsError } from './causes/dns-causes.ts';
 import { findFailedDataServer, isContainerFailing } from './containers.ts';
+import { isWaitingForPeers } from './copies.ts';
 import {
   type AnalysisContext,
   type EvaluatedMember,
@@ -19,48 +21,36 @@ import {
 import { isConfirmedCause } from './observations.ts';
 import { failsOnlyInAdmittedSidecar } from './policy-advice.ts';
 import { isOwnError, isWarningOrCritical } from './ranking.ts';
-import { isWaitingForPeers } from './repair-state.ts';
 import { estimateLoopDurationMs } from './restart-loops.ts';
 import type { DiagnosedProblem } from './schema.ts';
 
-export type ComparedMember = ChangeHistory['pods'][number] & {
-  /**
-   * A member is `blamed` if the diagnosis reports a fault in it, although it is still starting or could
-   * not be read. It is `joining` if the diagnosis says only that it is not in the quorum yet. It is
-   * `undecided` if it is stopping, or if nothing shows whether it works.
-   */
-  readonly state: 'working' | 'failing' | 'blamed' | 'joining' | 'undecided';
-  /** True for a member of the voter list, and for every member if that list is unknown. */
-  readonly isVoter: boolean;
-  readonly exists: boolean;
-  readonly isDown: boolean;
-  readonly mayVote: boolean;
-  /** How long the pod has been unready. Null if it is ready or does not exist. */
-  readonly unreadyMs: number | null;
-  /** The longest time for which the server can have been restarting in a loop. Null if it is in none. */
-  readonly loopMs: number | null;
-  readonly hasCrashed: boolean;
-  /** True if the pod crashes, or if a reported fault keeps it from starting. */
-  readonly cannotStart: boolean;
-  /** True if a container has run in the pod. */
-  readonly hasStarted: boolean;
-  /** True if the member fails by itself, and not only because the others have no quorum. */
-  readonly hasOwnFault: boolean;
-  /** True if the pod runs a data server whose latest writes may exist nowhere else. */
-  readonly mayHoldOnlyCopy: boolean;
-  /** True if the running server has worked, so that neither its spec nor its configuration keeps it from joining. */
-  readonly hasServerWorked: boolean;
-  /** True if the server has worked, or if the pod ran for a long time before it failed. */
-  readonly hasWorked: boolean;
-};
+export type ComparedMember = ChangeHistory['pods'][number] &
+  PodState & {
+    /**
+     * A member is `blamed` if the diagnosis reports a fault in it, although it is still starting or could
+     * not be read. It is `joining` if the diagnosis says only that it is not in the quorum yet. It is
+     * `undecided` if it is stopping, or if nothing shows whether it works.
+     */
+    readonly state: 'working' | 'failing' | 'blamed' | 'joining' | 'undecided';
+    /** True for a member of the voter list, and for every member if that list is unknown. */
+    readonly isVoter: boolean;
+    /** How long the pod has been unready. Null if it is ready or does not exist. */
+    readonly unreadyMs: number | null;
+    /** The longest time for which the server can have been restarting in a loop. Null if it is in none. */
+    readonly loopMs: number | null;
+    readonly hasCrashed: boolean;
+    /** True if the pod crashes, or if a reported fault keeps it from starting. */
+    readonly cannotStart: boolean;
+    /** True if the running server has worked, so that neither its spec nor its configuration keeps it from joining. */
+    readonly hasServerWorked: boolean;
+    /** True if the server has worked, or if the pod ran for a long time before it failed. */
+    readonly hasWorked: boolean;
+  };
 
 export interface ChangeContext {
   readonly history: ChangeHistory;
   readonly members: readonly ComparedMember[];
-  readonly namespace: string | null;
-  readonly strategyPatch: string | undefined;
-  readonly repair: RepairState;
-  readonly hasPersistentVolumes: boolean;
+  readonly cluster: ClusterState;
 }
 
 /** A failure that begins later than this after a change is not attributed to it. */

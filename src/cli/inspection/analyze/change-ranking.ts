@@ -3,17 +3,16 @@
  * strong evidence: it follows a confirmed cause, but precedes suspicions and repairs to the data. A change that
  * only coincides in time ranks below every cause that names a fault, and is a note beside an observed one.
  */
+import { listCauseSteps } from '../../../problems/cause-remedies.ts';
 import { hasRole, hasTrait } from '../../../problems/findings.ts';
-import { joinWithAnd } from '../../../util/terminal.ts';
-import { KEEP_OUTDATED_PODS_ADVICE } from '../checks/resource-checks.ts';
-import type { CollectedEnsembleData } from '../collect/collection.ts';
+import { createStep } from '../../../problems/steps.ts';
+import { joinWithAnd } from '../../../util/pure/lists.ts';
 import { type Change, findChanges } from './causes/change-causes.ts';
 import { advisesChangingData } from './causes/volume-causes.ts';
-import { type ChangeContext, classifyMembers } from './change-members.ts';
+import type { ChangeContext } from './change-members.ts';
 import type { AnalysisContext } from './evaluate-member.ts';
 import { adviseReplacingOutdatedPods } from './pod-replacement.ts';
 import { classifyEvidence, isWarningOrCritical, mayDiscardWrites, shareMember } from './ranking.ts';
-import { assessRepairState } from './repair-state.ts';
 import type { DiagnosedProblem } from './schema.ts';
 
 const NETWORK_FIELDS = /^(?:labels|annotations|hostNetwork|initContainers|containers\[[^\]]*\]:)/;
@@ -48,14 +47,9 @@ export function isChange({ code }: DiagnosedProblem): boolean {
 export function addChanges(
   ranked: readonly DiagnosedProblem[],
   analysis: AnalysisContext,
-  collected: Pick<CollectedEnsembleData, 'changes' | 'namespace' | 'strategyPatch'>,
+  context: ChangeContext,
 ): readonly DiagnosedProblem[] {
-  const { changes: history, namespace, strategyPatch } = collected;
-  if (history === undefined) return ranked;
-  const members = classifyMembers(analysis, history, ranked);
-  const { hasPersistentVolumes } = analysis;
-  const repair = assessRepairState(analysis);
-  const context = { history, namespace, strategyPatch, members, repair, hasPersistentVolumes };
+  const { members } = context;
   const changes = findChanges(context);
   const fault = ranked.find(
     (cause) =>
@@ -143,26 +137,35 @@ function insertLikelyChanges(
 
 /** Keeps a change that probably is not the cause, because it is still what sets the failing pods apart. */
 function weakenChange({ problem, timing }: Change, isFaultObserved: boolean): DiagnosedProblem {
-  const { commands: _, ...withoutCommands } = problem;
   if (timing === 'coincides' && isFaultObserved) {
     return {
-      ...withoutCommands,
+      ...problem,
       severity: 'info',
       summary: `Only the timing links the failure to this change: ${problem.evidence.map((line) => line.split(': ', 1)[0]).join(', ')}.`,
-      remedy: 'Revert the change only if it has led to the first cause.',
+      steps: [createStep('check', 'Revert the change only if it has led to the first cause.')],
     };
   }
   return timing === 'too-early'
     ? {
-        ...withoutCommands,
+        ...problem,
         severity: 'warning',
-        remedy:
-          'Run diagnose again after two minutes, because the member may still join. Replace no other pod until it has joined.',
+        steps: [
+          createStep(
+            'check',
+            'Run diagnose again after two minutes, because the member may still join. Replace no other pod until it has joined.',
+          ),
+        ],
       }
     : {
         ...problem,
         severity: 'warning',
-        remedy: `Continue only if the other causes do not explain the failure, or if this change led to them. ${problem.remedy}`,
+        steps: [
+          createStep(
+            'check',
+            'Continue only if the other causes do not explain the failure, or if this change led to them.',
+          ),
+          ...problem.steps,
+        ],
       };
 }
 
@@ -178,10 +181,8 @@ function postponeRepair(
   if (codes.length === 0 || !advisesChangingData(cause, profile)) return cause;
   const check = `Rule out ${joinWithAnd([...new Set(codes)])} before you write or move any data, because a repair would hide a mistake in that change.`;
   // The remedy for a split brain starts by stopping the clients, which cannot wait.
-  const steps = hasTrait(cause.code, 'discards-writes')
-    ? [cause.remedy, check]
-    : [check, cause.remedy];
-  return { ...cause, remedy: steps.join(' ') };
+  const position = hasTrait(cause.code, 'discards-writes') ? 1 : 0;
+  return { ...cause, steps: cause.steps.toSpliced(position, 0, createStep('check', check)) };
 }
 
 function isUnrelated(change: DiagnosedProblem, causes: readonly DiagnosedProblem[]): boolean {
@@ -203,6 +204,6 @@ function withdrawRolloutAdvice(
     ({ revision, state }) => revision === history.set?.updateRevision && state !== 'working',
   );
   return cause.code === 'pods-outdated' && isUnproven
-    ? { ...cause, remedy: KEEP_OUTDATED_PODS_ADVICE }
+    ? { ...cause, steps: listCauseSteps('pods-outdated') }
     : cause;
 }

@@ -1,13 +1,13 @@
-import { summarizeRebuild } from '../../../problems/quorum-remedies.ts';
+import { readSignatureSteps } from '../../../report/text-remedies.ts';
 import { groupBy } from '../../../util/pure/collections.ts';
-import { joinWithAnd } from '../../../util/terminal.ts';
+import { joinWithAnd } from '../../../util/pure/lists.ts';
 import type { LogErrorMatch } from '../../logs/scanner.ts';
 import { createDiagnosedProblem } from './evaluate-member.ts';
 import type { DiagnosedProblem } from './schema.ts';
 
 /** The reason why one member is failing, according to its pod status, events or log. */
 export interface MemberFailureExplanation
-  extends Pick<DiagnosedProblem, 'code' | 'summary' | 'cause' | 'remedy' | 'evidence'>,
+  extends Pick<DiagnosedProblem, 'code' | 'summary' | 'cause' | 'steps' | 'evidence'>,
     Partial<Pick<DiagnosedProblem, 'severity' | 'certainty' | 'follows'>> {
   /**
    * The pod's name. The name is empty if the explanation comes from a `--log` file whose lines do
@@ -30,7 +30,7 @@ export function explainLoggedError(
   { signature, lines }: LogErrorMatch,
   hasPeers: boolean,
 ): MemberFailureExplanation {
-  const { code, title, cause, remedy, rebuild, symptom = false, suspected, notice } = signature;
+  const { code, title, cause, symptom = false, suspected, notice } = signature;
   const mayBeIntended = notice === true && !hasPeers;
   return {
     member,
@@ -38,7 +38,7 @@ export function explainLoggedError(
     title,
     summary: `The log${member === '' ? '' : ` of ${member}`} shows that ${title}.`,
     cause,
-    remedy: rebuild === undefined ? remedy : summarizeRebuild(rebuild, code),
+    steps: readSignatureSteps(signature),
     evidence: lines,
     severity: mayBeIntended ? 'warning' : 'critical',
     certainty: symptom || suspected || mayBeIntended ? 'suspected' : 'confirmed',

@@ -1,5 +1,6 @@
 import { isOutage } from '../../../model/log-schema.ts';
-import { formatRemedy } from '../../../problems/cause-remedies.ts';
+import { listCauseSteps } from '../../../problems/cause-remedies.ts';
+import { createStep } from '../../../problems/steps.ts';
 import { findLevel, isRoutineLevel } from '../../logs/line-kinds.ts';
 import type { ServerLog } from '../../logs/sources.ts';
 import { removeNumbers } from '../../logs/tail.ts';
@@ -27,10 +28,15 @@ function quoteDismissedErrors({ name, dismissed }: ServerLog): MemberFailureExpl
       title: 'the log shows an error before a later start or join',
       summary: `${describeLog(name)} shows an error before a later start or join: ${joinQuotes(dismissed)}.`,
       cause: 'The server has recovered, or the later lines come from another server.',
-      remedy:
+      steps:
         name === ''
-          ? 'The input has no pod names, so it was read as the log of one server. If it mixes several servers, pass each log separately.'
-          : formatRemedy('earlier-error'),
+          ? [
+              createStep(
+                'check',
+                'The input has no pod names, so it was read as the log of one server. If it mixes several servers, pass each log separately.',
+              ),
+            ]
+          : listCauseSteps('earlier-error'),
       evidence: dismissed,
       severity: 'info',
       certainty: 'suspected',
@@ -56,7 +62,7 @@ function quoteLastLines(server: ServerLog): MemberFailureExplanation[] {
       summary: `${describeLog(name)} has these lines near its end: ${joinQuotes(lines)}.`,
       cause:
         'The quoted lines may explain a failure, because the log does not show that the server works.',
-      remedy: formatRemedy('last-log-lines'),
+      steps: listCauseSteps('last-log-lines'),
       evidence: lines,
       severity: 'info',
       certainty: 'suspected',

@@ -1,11 +1,12 @@
 /** Fits the general advice about a mesh to the resources and the mode that `diagnose` has seen. */
 
-import { formatRemedy } from '../../../problems/cause-remedies.ts';
+import { listCauseSteps } from '../../../problems/cause-remedies.ts';
 import {
   AMBIENT_TUNNEL_ADVICE,
   AMBIENT_TUNNEL_PORT,
   MESH_HINT_BY_KIND,
 } from '../../../problems/mesh-advice.ts';
+import { createStep, type Step } from '../../../problems/steps.ts';
 import { formatNameList } from '../../../util/pure/lists.ts';
 import { ISTIO_ROOT_NAMESPACE } from '../../kubernetes/traffic-resources.ts';
 import { createResourceFinding } from '../checks/resource-finding.ts';
@@ -33,7 +34,7 @@ function describeBlockedTunnel({ tunnelBlockedBy, tunnelOpenedBy }: MeshResource
     headline: `${policies} does not allow port ${AMBIENT_TUNNEL_PORT}, which Istio's ambient mode needs${enforcement}`,
     evidence: [`${policies}: no rule covers TCP port ${AMBIENT_TUNNEL_PORT} between all members`],
     cause: AMBIENT_TUNNEL_ADVICE,
-    remedy: formatRemedy('policy-blocks-tunnel', { POLICY: policies }),
+    steps: listCauseSteps('policy-blocks-tunnel', { POLICY: policies }),
   });
 }
 
@@ -45,7 +46,7 @@ function describeUncheckedPolicies({ unchecked = [] }: MeshResources) {
     evidence: unchecked,
     cause:
       "In Istio's ambient mode, a policy can deny new connections while the open ones keep working.",
-    remedy: formatRemedy('policies-not-checked'),
+    steps: listCauseSteps('policies-not-checked'),
   });
 }
 
@@ -55,13 +56,16 @@ function listApplyingResources({ kinds }: MeshResources) {
   const list = present.map(({ kind, names }) => `${kind} ${formatNameList(names)}`).join('; ');
   const limit = kinds.every(({ isComplete }) => isComplete)
     ? ''
-    : ` Resources in other namespaces, such as ${ISTIO_ROOT_NAMESPACE}, may apply too, but the RBAC permission to list them is missing.`;
+    : `Resources in other namespaces, such as ${ISTIO_ROOT_NAMESPACE}, may apply too, but the RBAC permission to list them is missing.`;
   return createResourceFinding({
     code: 'mesh-resources',
     headline: `these resources may apply to the traffic between the members: ${list}`,
     evidence: present.flatMap(({ kind, names }) => names.map((name) => `${kind} ${name}`)),
     cause: 'The resources select the members or name hosts in their namespace.',
-    remedy: formatRemedy('mesh-resources') + limit,
+    steps: [
+      ...listCauseSteps('mesh-resources'),
+      ...(limit === '' ? [] : [createStep('note', limit)]),
+    ],
   });
 }
 
@@ -71,19 +75,30 @@ export function adaptMeshAdvice(
   context: AnalysisContext,
 ): DiagnosedProblem {
   if (mesh === undefined) return problem;
-  let { cause, remedy } = problem;
-  for (const [kind, hint] of Object.entries(MESH_HINT_BY_KIND)) {
-    const names = findNames(mesh, kind);
-    if (names?.length === 0 || isRuledOut(kind, mesh, context))
-      remedy = remedy.replace(` ${hint}`, '');
-    else if (names) remedy = remedy.replace(hint, () => `${hint} Check ${formatNameList(names)}.`);
-  }
-  if (mesh.isAmbient && lacksTunnelAdvice(problem)) remedy = `${AMBIENT_TUNNEL_ADVICE} ${remedy}`;
-  if (findNames(mesh, 'NetworkPolicy')?.length === 0) {
-    cause = replaceNetworkPolicies(cause);
-    remedy = replaceNetworkPolicies(remedy);
-  }
-  return { ...problem, cause, remedy };
+  const steps = problem.steps.flatMap((step): Step[] => {
+    const { topic = '' } = step;
+    const names = findNames(mesh, topic);
+    if (topic === 'NetworkPolicy') return adaptNetworkStep(step, mesh, names);
+    if (!Object.hasOwn(MESH_HINT_BY_KIND, topic)) return [step];
+    if (names?.length === 0 || isRuledOut(topic, mesh, context)) return [];
+    return names ? [step, createStep('note', `Check ${formatNameList(names)}.`)] : [step];
+  });
+  return { ...problem, steps };
+}
+
+/** Without a NetworkPolicy, the network plugin's own kinds of policies can still drop packets. */
+function adaptNetworkStep(
+  step: Step,
+  { isAmbient }: MeshResources,
+  policies: readonly string[] | undefined,
+): Step[] {
+  const alternative =
+    'No NetworkPolicy applies to the members, so look at the CNI-specific policies instead.';
+  return [
+    step,
+    ...(policies?.length === 0 ? [createStep('note', alternative)] : []),
+    ...(isAmbient ? [createStep('note', AMBIENT_TUNNEL_ADVICE)] : []),
+  ];
 }
 
 /** Returns undefined if the kind could not be listed. */
@@ -108,20 +123,4 @@ function isRuledOut(
       .flatMap((member) => listProxyPorts(member, profile))
       .every((port) => port?.pathDigest !== undefined && port.denial === undefined)
   );
-}
-
-/** The tunnel does not concern the path to the cluster's DNS. */
-function lacksTunnelAdvice({ code, cause, remedy }: DiagnosedProblem): boolean {
-  return (
-    code !== 'dns-unavailable' &&
-    /network ?polic/i.test(`${cause} ${remedy}`) &&
-    !remedy.includes(String(AMBIENT_TUNNEL_PORT))
-  );
-}
-
-/** Without a NetworkPolicy, the network plugin's own kinds of policies can still drop packets. */
-function replaceNetworkPolicies(text: string): string {
-  return text
-    .replaceAll(' (kubectl get networkpolicy)', '')
-    .replace(/(?:NetworkP|network p)olic(?=y|ies)/g, 'CNI-specific polic');
 }

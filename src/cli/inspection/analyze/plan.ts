@@ -1,7 +1,14 @@
 /** Reduces the remedies of a diagnosis to one plan, because steps for different causes can undo each other. */
 
 import { hasTrait } from '../../../problems/findings.ts';
-import { REPLACE_POD_ADVICE, UNCONFIRMED_ADVICE } from '../../../problems/remedy.ts';
+import {
+  createStep,
+  hasAction,
+  hasOwnCommand,
+  isAccompanying,
+  mergeNotes,
+  type Step,
+} from '../../../problems/steps.ts';
 import { lacksVolume } from './causes/event-causes.ts';
 import { isQuotedError } from './causes/log-causes.ts';
 import { advisesChangingData } from './causes/volume-causes.ts';
@@ -27,10 +34,6 @@ export function buildPlan(
   return [addRepair(risk, others, context), ...others.map((cause) => deferRemedy(cause, risk))];
 }
 
-/** The remedies of sidecars of any release arrive as text, so only the text shows that one contains a command. */
-const CHANGING_COMMAND =
-  /\bkubectl (?:-n \S+ )?(?:annotate|apply|create|delete|drain|edit|label|patch|rollout|scale|set)\b|\bquorum-probe (?:inject|rollout)\b/;
-
 /** Any ranking is sometimes wrong, so a later cause with evidence of its own keeps a harmless remedy. */
 function markIndependentCauses(
   causes: readonly DiagnosedProblem[],
@@ -44,7 +47,8 @@ function markIndependentCauses(
     const isQuoted =
       isQuotedError(cause) || affected.some((one) => findLoggedSignature(one, cause.code));
     const changesData = advisesChangingData(cause, context.profile) || affected.some(lacksVolume);
-    const hasCommand = cause.commands !== undefined || CHANGING_COMMAND.test(cause.remedy);
+    const hasCommand =
+      hasOwnCommand(cause.steps) || cause.steps.some(({ quotesCommand }) => quotesCommand);
     return (cause.certainty === 'confirmed' || isQuoted) && !changesData && !hasCommand;
   };
   return causes.map((cause) =>
@@ -61,33 +65,41 @@ function addRepair(
   { members }: AnalysisContext,
 ): DiagnosedProblem {
   if (risk.code !== 'accepts-writes-alone') return risk;
-  const repair: Pick<DiagnosedProblem, 'remedy' | 'commands'> | undefined = members.some(
-    ({ server }) => server?.role === 'standalone',
-  )
-    ? { remedy: 'Restore the member list and the replicas together.' }
-    : selectPlan(others);
+  const repair = members.some(({ server }) => server?.role === 'standalone')
+    ? [createStep('configure', 'Restore the member list and the replicas together.')]
+    : selectPlan(others)?.steps;
   if (repair === undefined) return risk;
   return {
     ...risk,
-    remedy: `${risk.remedy} Continue only after the backup. ${repair.remedy}`,
-    ...(repair.commands && { commands: repair.commands }),
+    steps: [...risk.steps, createStep('note', 'Continue only after the backup.'), ...repair],
   };
 }
 
-/** Returns the first cause. If it has no commands and a likely change has led to it, it gets those of the rollback. */
+/** Returns the first cause. If it has no command of its own and a likely change has led to it, the rollback follows its steps. */
 export function selectPlan(causes: readonly DiagnosedProblem[]): DiagnosedProblem | undefined {
   const [first, next] = causes.filter(isWarningOrCritical);
   if (first === undefined || next === undefined) return first;
   const hasLedToFirst = isChange(next) && next.severity === 'critical' && shareMember(first, next);
-  const isComplete = first.commands !== undefined || hasTrait(first.code, 'risks-data');
-  if (!hasLedToFirst || isComplete || next.commands === undefined) return first;
-  // The rollback says itself which pods to delete, and which to keep.
-  const [repair = ''] = first.remedy
-    .replace(UNCONFIRMED_ADVICE, 'Change no file yet, because this cause is not confirmed.')
-    .split(` ${REPLACE_POD_ADVICE}`, 1);
+  const isComplete =
+    hasOwnCommand(first.steps) ||
+    hasAction(first.steps, 'check-template') ||
+    hasTrait(first.code, 'risks-data');
+  if (!hasLedToFirst || isComplete || next.steps.every(({ commands }) => commands === undefined))
+    return first;
+  // The rollback says itself what to back up, which pods to delete, and which to keep.
+  const isGuard = (step: Step) => hasAction([step], 'pause-updates', 'resume-updates');
+  const isRepeated = (step: Step) => step.action === 'back-up' && hasAction(next.steps, 'back-up');
+  const own = first.steps.filter((step) => !isAccompanying(step) && !isRepeated(step));
+  const [pause, resume] = (next.steps.some(isGuard) ? next : first).steps.filter(isGuard);
+  const backups = next.steps.filter(({ action }) => action === 'back-up');
+  const rollback = next.steps.filter((step) => !isGuard(step) && !backups.includes(step));
+  const alternative = `Or revert the change that ${next.code} shows, as follows.`;
   return {
     ...first,
-    remedy: `${repair} Or revert the change that ${next.code} shows. ${next.remedy}`,
-    commands: next.commands,
+    steps: mergeNotes(
+      [...backups, pause, ...own, createStep('note', alternative), ...rollback, resume].filter(
+        (step) => step !== undefined,
+      ),
+    ),
   };
 }

@@ -1,9 +1,10 @@
 /** Explains how to repair a sidecar that an admission policy added, which no template change can do. */
 
 import { formatPolicyName } from '../../../problems/policy-command.ts';
-import { REPLACE_POD_ADVICE } from '../../../problems/remedy.ts';
+import { addMissingRestart } from '../../../problems/restart-steps.ts';
+import { createStep, hasAction, type Step } from '../../../problems/steps.ts';
+import { joinWithAnd } from '../../../util/pure/lists.ts';
 import { formatNamespaceFlag, quoteShellArgument } from '../../../util/pure/shell.ts';
-import { joinWithAnd } from '../../../util/terminal.ts';
 import { CONTAINER_NAME } from '../../kubernetes/pods.ts';
 import { isContainerFailing } from './containers.ts';
 import { type EvaluatedMember, findServerContainerState, isInQuorum } from './evaluate-member.ts';
@@ -34,23 +35,44 @@ export function adaptPolicyAdvice(
         (problem.code === 'sidecar-failing' && hasFailingAdmittedSidecar(member))),
   );
   const sidecar = affected[0]?.details.admittedSidecar;
-  const templateAdviceAt = problem.remedy.indexOf(REPLACE_POD_ADVICE);
-  if (sidecar === undefined || templateAdviceAt < 0) return problem;
+  if (sidecar === undefined || !hasAction(problem.steps, 'change-template')) return problem;
   const names = affected.map(({ name }) => name);
   const policy = `MutatingAdmissionPolicy ${formatPolicyName(namespace ?? 'NAMESPACE', sidecar.statefulSet)}`;
   // One command names all pods, because a rollout refuses to leave a pod that cannot pull its image.
   const restart = sidecar.isRollingUpdatePending
-    ? 'Then delete one failing pod at a time, because rollout does not run during a rolling update. If the pod still votes, delete it only while all other members are in the quorum.'
-    : `Then run ${formatRestartCommand(sidecar.statefulSet, namespace)} --only ${quoteShellArgument(names.join(','))}`;
+    ? createStep(
+        'restart',
+        'Then delete one failing pod at a time, because rollout does not run during a rolling update. If the pod still votes, delete it only while all other members are in the quorum.',
+      )
+    : createStep('restart', `Then replace ${joinWithAnd(names)}.`, {
+        pods: names,
+        commands: [
+          `${formatRestartCommand(sidecar.statefulSet, namespace)} --only ${quoteShellArgument(names.join(','))}`,
+        ],
+      });
   const isOnlyRepair =
     affected.length === problem.members.length &&
     affected.every(({ details }) => details.admittedSidecar?.isConfirmed);
-  return {
-    ...problem,
-    remedy: isOnlyRepair
-      ? `${problem.remedy.slice(0, templateAdviceAt)}The sidecar is not in the pod template, so correct or delete the admission policy that adds it (${policy}). ${restart}`
-      : `${problem.remedy} If an admission policy added the sidecar to ${joinWithAnd(names)}, correct or delete that policy instead (${policy}). ${restart}`,
-  };
+  const steps = isOnlyRepair
+    ? [
+        // The correction belongs into the policy, so it starts no rolling update.
+        ...problem.steps.map(
+          (step): Step =>
+            step.action === 'change-template' ? { ...step, action: 'configure' } : step,
+        ),
+        createStep(
+          'note',
+          `The sidecar is not in the pod template, so correct or delete the admission policy that adds it (${policy}).`,
+        ),
+      ]
+    : [
+        ...addMissingRestart(problem.steps),
+        createStep(
+          'configure',
+          `If an admission policy added the sidecar to ${joinWithAnd(names)}, correct or delete that policy instead (${policy}).`,
+        ),
+      ];
+  return { ...problem, steps: [...steps, restart] };
 }
 
 export function formatRestartCommand(statefulSet: string, namespace: string | null): string {

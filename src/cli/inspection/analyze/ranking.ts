@@ -2,8 +2,9 @@
  * Ranks causes by their evidence: first a risk of losing data, then what is observed now, and then what was only
  * logged or inferred. `change-ranking.ts` adds the changes, of which those that only coincide in time come last.
  */
+
 import { hasRole, hasTrait } from '../../../problems/findings.ts';
-import { needsQuorum } from '../../../problems/quorum-remedies.ts';
+import { createStep, hasAction } from '../../../problems/steps.ts';
 import {
   type AnalysisContext,
   type EvaluatedMember,
@@ -100,8 +101,8 @@ function putOwnErrorsFirst(sorted: readonly Candidate[], context: AnalysisContex
   return [...new Set(withErrors)];
 }
 
-function isRepairBlocked({ code }: DiagnosedProblem, { isQuorumLost }: AnalysisContext): boolean {
-  return isQuorumLost && needsQuorum(code);
+function isRepairBlocked({ steps }: DiagnosedProblem, { isQuorumLost }: AnalysisContext): boolean {
+  return isQuorumLost && hasAction(steps, 'restore-quorum');
 }
 
 /** The log of a stopped server gives the reason for an observed exit, but a running server may have recovered. */
@@ -202,13 +203,15 @@ function withdrawMisreading(candidate: Candidate, all: readonly Candidate[]): Ca
     : candidate;
 }
 
-export function deferRemedy(
-  { commands: _, ...cause }: DiagnosedProblem,
-  { code }: DiagnosedProblem,
-): DiagnosedProblem {
+export function deferRemedy(cause: DiagnosedProblem, { code }: DiagnosedProblem): DiagnosedProblem {
   return {
     ...cause,
-    remedy: `Resolve ${code} first. The usual remedy does not apply while that cause is present.`,
+    steps: [
+      createStep(
+        'check',
+        `Resolve ${code} first. The usual remedy does not apply while that cause is present.`,
+      ),
+    ],
   };
 }
 

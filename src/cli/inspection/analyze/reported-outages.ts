@@ -1,16 +1,16 @@
 /** Carries the outages that page into the diagnosis, so that the page and `diagnose` name the same reason. */
 
 import { findRefusal } from '../../../model/server-status.ts';
-import { formatRemedy } from '../../../problems/cause-remedies.ts';
+import { listCauseSteps } from '../../../problems/cause-remedies.ts';
 import { FINDING_CODES } from '../../../problems/findings.ts';
 import {
   OUTAGE_REASON_DESCRIPTIONS,
   OUTAGE_REASONS,
   type OutageReason,
 } from '../../../problems/outage-reasons.ts';
-import { fillInRemedy } from '../../../problems/remedy.ts';
+import type { Steps } from '../../../problems/steps.ts';
 import { SYSTEM_OUTAGE_REMEDIES } from '../../../profiles/outage-remedies.ts';
-import { joinWithAnd } from '../../../util/terminal.ts';
+import { joinWithAnd } from '../../../util/pure/lists.ts';
 import type { ReportedFinding } from '../collect/sidecar-findings.ts';
 import {
   type AnalysisContext,
@@ -75,21 +75,21 @@ export function isIndependentOutage(
   );
 }
 
-/** Makes a finding that blocks writes critical, and removes the remedies for the server's other refusals. */
+/** Makes a finding that blocks writes critical. */
 export function applyOutageReason<Finding extends ReportedFinding>(
   finding: Finding,
   member: EvaluatedMember,
 ): Finding {
-  if (!blocksWrites(finding.code, member)) return finding;
-  const reason = getOutageReason(member) ?? '';
-  const others = Object.hasOwn(SYSTEM_OUTAGE_REMEDIES, reason)
-    ? Object.entries(SYSTEM_OUTAGE_REMEDIES).filter(([name]) => name !== reason)
-    : [];
-  const remedy = others.reduce(
-    (text, [, other]) => text.replace(fillInRemedy(other), ''),
-    finding.remedy,
-  );
-  return { ...finding, severity: 'critical', remedy: remedy.replace(/ {2,}/g, ' ').trim() };
+  return blocksWrites(finding.code, member) ? { ...finding, severity: 'critical' } : finding;
+}
+
+/** Leaves out the steps for the server's other refusals, if the one that blocks writes has steps of its own. */
+export function selectOutageSteps(steps: Steps, code: string, member: EvaluatedMember): Steps {
+  const isOutage = (topic = ''): boolean => Object.hasOwn(SYSTEM_OUTAGE_REMEDIES, topic);
+  const reason = getOutageReason(member);
+  return blocksWrites(code, member) && isOutage(reason)
+    ? steps.filter(({ topic }) => topic === reason || !isOutage(topic))
+    : steps;
 }
 
 /** Applies the condition of QuorumLost: a sidecar reports the loss, and none is steadily in a quorum. */
@@ -134,7 +134,7 @@ function describeOutage(
     summary: `The quorum-probe sidecar of ${joinWithAnd(names)} reports that ${clause}.`,
     cause:
       'The failure comes and goes, or it has just ended. The sidecar watches continuously, whereas diagnose sees only a few seconds.',
-    remedy: formatRemedy('reported-outage', { REASON: reason }),
+    steps: listCauseSteps('reported-outage', { REASON: reason }),
     evidence: names.map((name) => `${name}: the sidecar reports the outage ${reason}`),
   });
 }

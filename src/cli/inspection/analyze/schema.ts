@@ -6,10 +6,26 @@ import { reportSchema } from '../../../model/report-schema.ts';
 import type { Immutable } from '../../../model/vocabulary.ts';
 import { REPLICATION_ROLES } from '../../../model/vocabulary.ts';
 import { SEVERITIES } from '../../../problems/severity.ts';
+import {
+  getEffect,
+  joinSentences,
+  mergeNotes,
+  STEP_ACTIONS,
+  STEP_EFFECTS,
+  type Steps,
+} from '../../../problems/steps.ts';
 
 const text = z.string();
 const nullableText = text.nullable();
 const texts = z.array(text);
+
+const step = z.strictObject({
+  text: text.describe('What to do.'),
+  action: z.enum(STEP_ACTIONS).describe('The kind of step. Later releases can add kinds.'),
+  effect: z.enum(STEP_EFFECTS).describe('What the step changes.'),
+  pods: texts.optional().describe('The pods on which the step acts, if they are known.'),
+  commands: texts.optional().describe('The shell commands that carry out the step.'),
+});
 
 const cause = z.strictObject({
   code: text.describe(
@@ -38,11 +54,15 @@ const cause = z.strictObject({
   ),
   summary: text.describe('A description of the problem that `diagnose` observed.'),
   cause: text.describe('The most likely reason for the problem.'),
-  remedy: text.describe('The steps that an operator should take to fix the problem.'),
+  remedy: text.describe('The sentences of `steps` as one paragraph.'),
+  steps: z
+    .array(step)
+    .meta(ADDED_LATER)
+    .describe('The steps that an operator should take to fix the problem, in order.'),
   commands: texts
     .optional()
     .describe(
-      'The shell commands for the steps in `remedy`, in order. Run only those of one cause, and then run `diagnose` again.',
+      'The shell commands of `steps`, in order, except for one that restores the update strategy after the repair. A step without a command can come first, so read `steps` before you run them. Run only those of one cause, and then run `diagnose` again.',
     ),
   independent: z
     .literal(true)
@@ -210,4 +230,36 @@ export type DiagnosedMember = EnsembleDiagnosis['members'][number];
 /** The state of the network between two members. */
 export type NetworkPath = EnsembleDiagnosis['paths'][number];
 /** A problem that `diagnose` found, with the affected members, the likely reason and the fix. */
-export type DiagnosedProblem = EnsembleDiagnosis['causes'][number];
+export type ReportedProblem = EnsembleDiagnosis['causes'][number];
+/** The same problem during the analysis, while its remedy is only a list of steps. */
+export type DiagnosedProblem = Omit<ReportedProblem, 'remedy' | 'commands' | 'steps'> & {
+  readonly steps: Steps;
+};
+
+/** Adds the forms of the remedy that the JSON output has. */
+export function reportProblem({
+  steps: all,
+  independent,
+  evidence,
+  ...problem
+}: DiagnosedProblem): ReportedProblem {
+  const steps = mergeNotes(all);
+  // A script that runs the commands in a row must not let the controller replace pods before the ensemble is healthy.
+  const commands = steps.flatMap((one) =>
+    one.action === 'resume-updates' ? [] : (one.commands ?? []),
+  );
+  return {
+    ...problem,
+    remedy: joinSentences(steps),
+    steps: steps.map((one) => ({
+      text: one.text,
+      action: one.action,
+      effect: getEffect(one),
+      ...(one.pods && one.pods.length > 0 && { pods: one.pods }),
+      ...(one.commands && { commands: one.commands }),
+    })),
+    ...(commands.length > 0 && { commands }),
+    ...(independent && { independent }),
+    evidence,
+  };
+}

@@ -1,12 +1,13 @@
 /** Reports the sidecar as the cause if its resource requests keep a pod from being scheduled. */
+
 import {
   formatPolicyCommand,
   formatPolicyName,
   formatPolicyRemoval,
 } from '../../../problems/policy-command.ts';
-import { REPLACE_POD_ADVICE } from '../../../problems/remedy.ts';
-import { formatNamespaceFlag, quoteShellArgument } from '../../../util/pure/shell.ts';
-import { joinWithAnd } from '../../../util/terminal.ts';
+import { formatPodDeletion } from '../../../problems/restart-steps.ts';
+import { createStep } from '../../../problems/steps.ts';
+import { joinWithAnd } from '../../../util/pure/lists.ts';
 import type { CollectedEnsembleData } from '../collect/collection.ts';
 import type { EvaluatedMember } from './evaluate-member.ts';
 import type { DiagnosedProblem } from './schema.ts';
@@ -28,22 +29,33 @@ export function blameSidecarForPendingPod(
   if (first === undefined) return problem;
   const unmet = listUnmetRequests(first);
   const requests = joinWithAnd(unmet.map(({ resource, amount }) => `${resource}=${amount}`));
-  const { origin, ...repair } = describeRepair(first, affected, facts);
+  const { origin, steps } = describeRepair(first, affected, facts);
   const cause = `The quorum-probe sidecar${origin} requests ${requests}, and no suitable node has room for the pod with that sidecar.`;
   // The pod may be too large for every node without the sidecar too.
   if (!unmet.every(({ isOnlyGrowth }) => isOnlyGrowth))
     return {
       ...problem,
-      ...repair,
       cause: `${problem.cause} ${cause}`,
-      remedy: `${problem.remedy} If the pod would fit without the sidecar, you can change the sidecar instead. ${repair.remedy}`,
+      steps: [
+        ...problem.steps,
+        createStep(
+          'note',
+          'If the pod would fit without the sidecar, you can change the sidecar instead, as follows.',
+        ),
+        ...steps,
+      ],
     };
   return {
     ...problem,
-    ...repair,
     headline: `${joinWithAnd(affected.map(({ name }) => name))} cannot be scheduled with the quorum-probe sidecar${origin}, which requests ${requests}`,
     cause,
-    remedy: `Stop no other member until the pod is back. If you cannot make room on a node, change the sidecar. ${repair.remedy}`,
+    steps: [
+      createStep(
+        'check',
+        'Stop no other member until the pod is back. If you cannot make room on a node, change the sidecar as follows.',
+      ),
+      ...steps,
+    ],
   };
 }
 
@@ -59,25 +71,36 @@ function describeRepair(
   { details: { admittedSidecar } }: EvaluatedMember,
   affected: readonly EvaluatedMember[],
   { sidecarPolicy, namespace }: PolicyFacts,
-): Pick<DiagnosedProblem, 'remedy' | 'commands'> & { readonly origin: string } {
+): Pick<DiagnosedProblem, 'steps'> & { readonly origin: string } {
   if (admittedSidecar === undefined)
     return {
       origin: '',
-      remedy: `Lower its requests in the pod template with inject ${SMALLER_REQUESTS}, or remove it with inject --remove. ${REPLACE_POD_ADVICE}`,
+      steps: [
+        createStep(
+          'change-template',
+          `Lower its requests in the pod template with inject ${SMALLER_REQUESTS}, or remove it with inject --remove.`,
+        ),
+      ],
     };
   const { statefulSet, isConfirmed } = admittedSidecar;
   const policy = sidecarPolicy?.name ?? formatPolicyName(namespace, statefulSet);
-  const flag = formatNamespaceFlag(namespace);
+  const pods = affected.map(({ name }) => name);
   return {
     origin: ` from ${isConfirmed ? '' : 'an earlier template or from '}the admission policy ${policy}`,
-    remedy:
-      'Every new pod gets the same sidecar, so delete the policy with the first command. Give the API server a few seconds to notice that, and delete the Pending pod with the second command. When the pod is back, install the policy again with the third command, in which OPTIONS are those of the installation.',
-    commands: [
-      `${formatPolicyRemoval(policy)} --ignore-not-found`,
-      affected
-        .map(({ name }) => `kubectl delete pod ${quoteShellArgument(name)}${flag}`)
-        .join('; '),
-      formatPolicyCommand(`OPTIONS ${SMALLER_REQUESTS}`, namespace, statefulSet),
+    steps: [
+      createStep('configure', 'Delete the policy, because every new pod gets the same sidecar.', {
+        commands: [`${formatPolicyRemoval(policy)} --ignore-not-found`],
+      }),
+      createStep(
+        'restart',
+        'Give the API server a few seconds to notice that, and delete the Pending pod.',
+        { pods, commands: [pods.map((pod) => formatPodDeletion(pod, namespace)).join('; ')] },
+      ),
+      createStep(
+        'configure',
+        'When the pod is back, install the policy again. OPTIONS are those of the installation.',
+        { commands: [formatPolicyCommand(`OPTIONS ${SMALLER_REQUESTS}`, namespace, statefulSet)] },
+      ),
     ],
   };
 }

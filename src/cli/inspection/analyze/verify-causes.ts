@@ -2,12 +2,10 @@
 
 import { listPeerPorts } from '../../../model/profile.ts';
 import { type Address, acceptsConnectionsAt, type Socket } from '../../../model/socket.ts';
-import { getProblemDefinition, hasRole } from '../../../problems/findings.ts';
-import { UNCONFIRMED_ADVICE } from '../../../problems/remedy.ts';
-import { VOLUME_REPAIR_HINT } from '../../../problems/volume-repair.ts';
+import { hasRole } from '../../../problems/findings.ts';
+import { createStep, VOLUME_REPAIR_HINT } from '../../../problems/steps.ts';
+import { joinWithAnd } from '../../../util/pure/lists.ts';
 import { quoteShellArgument } from '../../../util/pure/shell.ts';
-import { joinWithAnd } from '../../../util/terminal.ts';
-import { advisesChangingData } from './causes/volume-causes.ts';
 import {
   type CauseContext,
   type EvaluatedMember,
@@ -51,8 +49,7 @@ export function verifyCause(
   const affected = context.members.filter(({ name }) => cause.members.includes(name));
   const facts = { ...context, affected };
   const check = CHECKS_BY_CODE.get(cause.code);
-  const supported = check === undefined ? cause : check(cause, facts);
-  return supported && withholdRiskyRemedy(supported, facts);
+  return check === undefined ? cause : check(cause, facts);
 }
 
 function dropIfEveryMember(contradicts: (member: EvaluatedMember, facts: Facts) => boolean): Check {
@@ -117,7 +114,12 @@ function checkRefusingPeer(cause: DiagnosedProblem, { members }: Facts): Diagnos
     summary: `The log of ${names} shows ${failure}.`,
     cause:
       'A setting of the connecting pod diverts the connection, a firewall rejects it, or the peer was not running yet.',
-    remedy: `Check with kubectl logs ${quoteShellArgument(cause.members[0] ?? 'POD')} --since=2m whether the error continues. If it does, compare that pod's settings with those of a working pod, and then check the firewalls.`,
+    steps: [
+      createStep(
+        'check',
+        `Check with kubectl logs ${quoteShellArgument(cause.members[0] ?? 'POD')} --since=2m whether the error continues. If it does, compare that pod's settings with those of a working pod, and then check the firewalls.`,
+      ),
+    ],
   };
 }
 
@@ -133,7 +135,13 @@ function checkStandalone(
   return {
     ...cause,
     headline: `${cause.headline} and accepts writes alone; back it up before it joins the others`,
-    remedy: `Stop the clients and back up this server first, because it discards its writes when it joins the others. ${cause.remedy}`,
+    steps: [
+      createStep(
+        'back-up',
+        'Stop the clients and back up this server first, because it discards its writes when it joins the others.',
+      ),
+      ...cause.steps,
+    ],
   };
 }
 
@@ -153,7 +161,13 @@ function checkUnwritableVolume(
   return {
     ...cause,
     cause: `The same pod template works in ${joinWithAnd(working.map(({ name }) => name))}, so the fault is probably in the volume of ${names}. A file system becomes read-only after a storage error.`,
-    remedy: `Check the events of that volume's claim and the kernel log of its node, and repair and reattach the volume if it is read-only. If it is writable, compare the owner of its directories with that in a working pod. ${VOLUME_REPAIR_HINT}`,
+    steps: [
+      createStep(
+        'edit-files',
+        `Check the events of that volume's claim and the kernel log of its node, and repair and reattach the volume if it is read-only. If it is writable, compare the owner of its directories with that in a working pod.`,
+      ),
+      VOLUME_REPAIR_HINT,
+    ],
   };
 }
 
@@ -164,7 +178,7 @@ function checkLostNode(cause: DiagnosedProblem, { affected }: Facts): DiagnosedP
     ...cause,
     certainty: 'suspected',
     cause: 'The kubelet still answers, so the node has recovered or has only a partial fault.',
-    remedy: "Read the node's conditions with kubectl describe node.",
+    steps: [createStep('check', "Read the node's conditions with kubectl describe node.")],
   };
 }
 
@@ -206,7 +220,12 @@ function checkPresumedLeader(
     headline: `the server in ${names} has not joined the leader ${leader.name}`,
     summary: `The server in ${names} listens on the leader's port, but it does not serve, and ${leader.name} leads the quorum.`,
     cause: 'The server has missed the last election, or it has another member list or other ports.',
-    remedy: `Run diagnose again after a minute. If the result is the same, read kubectl logs ${quoteShellArgument(cause.members[0] ?? 'POD')}, and compare the server's configuration with that of ${leader.name}.`,
+    steps: [
+      createStep(
+        'check',
+        `Run diagnose again after a minute. If the result is the same, read kubectl logs ${quoteShellArgument(cause.members[0] ?? 'POD')}, and compare the server's configuration with that of ${leader.name}.`,
+      ),
+    ],
   };
 }
 
@@ -226,29 +245,6 @@ function checkUnexplainedStop(
 /** The budget was compared with the remaining replicas, so it fits again once a scale-down is undone. */
 function checkBudget(cause: DiagnosedProblem, { members }: Facts): DiagnosedProblem | null {
   return members.some((member) => member.isSurplus && isMemberDown(member)) ? null : cause;
-}
-
-/** A wrong restart can end the quorum, and a wrong change to files can lose data. */
-function withholdRiskyRemedy(cause: DiagnosedProblem, facts: Facts): DiagnosedProblem {
-  const confirmation = cause.certainty === 'suspected' ? findConfirmation(cause, facts) : undefined;
-  if (confirmation === undefined) return cause;
-  return {
-    ...cause,
-    remedy: `${UNCONFIRMED_ADVICE} ${confirmation} If that confirms the cause, quorum-probe explain ${cause.code} shows the repair.`,
-  };
-}
-
-/** Returns the step that must precede a risky remedy, or undefined if the remedy needs none. */
-function findConfirmation(
-  cause: DiagnosedProblem,
-  { affected, profile }: Facts,
-): string | undefined {
-  const source = affected.find(({ log }) => log?.match?.signature.code === cause.code);
-  if (source === undefined) return getProblemDefinition(cause.code).confirmation;
-  // The remedy of a signature that is always suspected starts with its own confirmation.
-  if (source.log?.match?.signature.suspected || !advisesChangingData(cause, profile))
-    return undefined;
-  return `Check with kubectl logs ${quoteShellArgument(source.name)} that the error still occurs and that the member has not rejoined.`;
 }
 
 /**

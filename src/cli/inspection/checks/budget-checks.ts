@@ -1,5 +1,5 @@
-import { formatRemedy } from '../../../problems/cause-remedies.ts';
-import { joinWithAnd } from '../../../util/terminal.ts';
+import { listCauseSteps } from '../../../problems/cause-remedies.ts';
+import { joinWithAnd } from '../../../util/pure/lists.ts';
 import {
   computeEvictionAllowance,
   countToleratedFailures,
@@ -30,7 +30,7 @@ export function checkDisruptionBudget({
       headline: `no PodDisruptionBudget selects the pods of ${set === null ? 'this ensemble' : `statefulset/${set.metadata.name}`}`,
       evidence: [],
       cause: 'Draining a node may evict several members at once.',
-      remedy: formatRemedy('no-disruption-budget'),
+      steps: listCauseSteps('no-disruption-budget'),
     });
   }
   const { metadata } = budget;
@@ -47,7 +47,7 @@ export function checkDisruptionBudget({
       headline: `the PodDisruptionBudget ${metadata.name} allows no eviction, even if all members are ready`,
       evidence,
       cause: 'Node drains and quorum-probe rollout wait for this budget until they time out.',
-      remedy: formatRemedy('disruption-budget-blocks-evictions'),
+      steps: listCauseSteps('disruption-budget-blocks-evictions'),
     });
   }
   if (min <= toleratedFailures) return null;
@@ -56,7 +56,7 @@ export function checkDisruptionBudget({
     headline: `the PodDisruptionBudget ${metadata.name} allows ${min < max ? 'at least ' : ''}${min} members to be evicted, but the quorum tolerates the loss of only ${toleratedFailures}`,
     evidence,
     cause: 'Draining a node can cause a quorum loss.',
-    remedy: formatRemedy('disruption-budget-too-wide'),
+    steps: listCauseSteps('disruption-budget-too-wide'),
   });
 }
 
@@ -67,7 +67,7 @@ function describeOverlap(budgets: readonly DisruptionBudgetObject[]): Kubernetes
     evidence: budgets.map(describeBudget),
     cause:
       'The API server refuses to evict a pod that has several budgets, so node drains and quorum-probe rollout fail.',
-    remedy: formatRemedy('disruption-budgets-overlap'),
+    steps: listCauseSteps('disruption-budgets-overlap'),
   });
 }
 

@@ -1,6 +1,7 @@
 import { isIP } from 'node:net';
 import { listPeerPorts } from '../../../model/profile.ts';
-import { formatRemedy } from '../../../problems/cause-remedies.ts';
+import { listCauseSteps } from '../../../problems/cause-remedies.ts';
+import { createStep } from '../../../problems/steps.ts';
 import { formatNamespaceFlag, quoteShellArgument } from '../../../util/pure/shell.ts';
 import { sanitizeLine } from '../../../util/terminal.ts';
 import { listLongRunningContainers, summarizeContainer } from '../../kubernetes/pods.ts';
@@ -66,7 +67,19 @@ export function checkConfiguredNames(
       headline: `the StatefulSet's serviceName is ${service}, but the servers look for each other under the headless Service ${intended}`,
       evidence,
       cause: `DNS publishes the pods' names only under serviceName, and ${service} is not a headless Service.`,
-      remedy: `Set serviceName: ${intended}. Because the field is immutable, run kubectl delete statefulset ${quoteShellArgument(set.metadata.name)} --cascade=orphan${formatNamespaceFlag(set.metadata.namespace)} before you apply it. Then replace the pods, whose volumes are kept.`,
+      steps: [
+        createStep('configure', `Set serviceName: ${intended} in your manifest.`),
+        createStep(
+          'configure',
+          'Because the field is immutable, delete the StatefulSet without its pods, and then apply the manifest.',
+          {
+            commands: [
+              `kubectl delete statefulset ${quoteShellArgument(set.metadata.name)} --cascade=orphan${formatNamespaceFlag(set.metadata.namespace)}`,
+            ],
+          },
+        ),
+        createStep('restart', 'Then replace the pods, whose volumes are kept.'),
+      ],
     });
   }
   return createResourceFinding({
@@ -75,7 +88,7 @@ export function checkConfiguredNames(
     evidence,
     cause:
       'The configured peer host names belong to another StatefulSet, Service or namespace, so the servers cannot resolve each other.',
-    remedy: formatRemedy('names-of-no-pod', {
+    steps: listCauseSteps('names-of-no-pod', {
       MEMBER_LIST:
         profile.advice.memberList + (service ? `; the first member is ${names[0]}.${service}` : ''),
     }),

@@ -1,8 +1,9 @@
 /** Finds members that cannot connect to the others, because Istio requires mutual TLS and they have no proxy. */
 
 import { isPeerPort } from '../../../model/profile.ts';
-import { formatRemedy } from '../../../problems/cause-remedies.ts';
-import { joinWithAnd } from '../../../util/terminal.ts';
+import { listCauseSteps } from '../../../problems/cause-remedies.ts';
+import { createStep } from '../../../problems/steps.ts';
+import { joinWithAnd } from '../../../util/pure/lists.ts';
 import { matchesSelector } from '../../kubernetes/label-selector.ts';
 import { findProxyBypass, hasIstioProxy, isAmbientPod } from '../../kubernetes/mesh-redirection.ts';
 import type {
@@ -47,7 +48,7 @@ export function checkStrictMtls({
       evidence,
       cause:
         'The pod was created before sidecar injection was enabled, or it opts out of injection.',
-      remedy: formatRemedy(code, { POD: names }),
+      steps: listCauseSteps(code, { POD: names }),
     });
   }
   if (set === null || !optsOutOfInjection(set)) return null;
@@ -57,7 +58,12 @@ export function checkStrictMtls({
     headline: 'the mesh requires mutual TLS, but the pod template opts out of the mesh sidecar',
     evidence,
     cause: 'A new pod cannot connect to the other members unless ambient mode enrolls it.',
-    remedy: `Unless the pods are moving to ambient mode, remove ${INJECT_KEY} from the pod template, or first make the policy PERMISSIVE.`,
+    steps: [
+      createStep(
+        'configure',
+        `Unless the pods are moving to ambient mode, remove ${INJECT_KEY} from the pod template, or first make the policy PERMISSIVE.`,
+      ),
+    ],
   });
 }
 

@@ -1,6 +1,6 @@
 import { isPeerPort } from '../../../model/profile.ts';
-import { formatRemedy } from '../../../problems/cause-remedies.ts';
-import { joinWithAnd } from '../../../util/terminal.ts';
+import { listCauseSteps } from '../../../problems/cause-remedies.ts';
+import { joinWithAnd } from '../../../util/pure/lists.ts';
 import type { KubernetesResourceProblem } from '../collect/collection.ts';
 import type { PortDifference } from '../collect/ports-in-use.ts';
 import { createResourceFinding } from './resource-finding.ts';
@@ -21,7 +21,7 @@ export function describePortChange(
       headline: `the client port of ${pods} will change at the next restart`,
       evidence,
       cause: 'The configuration changed after these servers had started.',
-      remedy: formatRemedy('client-port-changed'),
+      steps: listCauseSteps('client-port-changed'),
     });
   }
   return createResourceFinding({
@@ -30,6 +30,6 @@ export function describePortChange(
     summary: `The configuration names other peer ports than those of ${pods}, so a restarted member cannot join the running ones.`,
     evidence,
     cause: 'The configuration changed after these servers had started.',
-    remedy: formatRemedy('peer-ports-changed'),
+    steps: listCauseSteps('peer-ports-changed'),
   });
 }

@@ -1,6 +1,7 @@
-import { formatRemedy } from '../../../problems/cause-remedies.ts';
+import { KEEP_RUNNING_MEMBERS, listCauseSteps } from '../../../problems/cause-remedies.ts';
+import { createStep } from '../../../problems/steps.ts';
+import { joinWithAnd } from '../../../util/pure/lists.ts';
 import { formatNamespaceFlag, quoteShellArgument } from '../../../util/pure/shell.ts';
-import { joinWithAnd } from '../../../util/terminal.ts';
 import { resolvePodCount } from '../../kubernetes/disruption-budget.ts';
 import { formatFieldManagerFlag } from '../../kubernetes/field-manager.ts';
 import type { ContainerObject } from '../../kubernetes/objects.ts';
@@ -106,15 +107,17 @@ function checkParallelPodManagement({
   const { name } = set.metadata;
   const target = formatStatefulSetTarget(set);
   const resource = findOperatorResource(set);
-  const remedy = resource
-    ? `Set the update strategy OnDelete in ${resource}, because its operator would undo a change to the StatefulSet. Then replace the pods with quorum-probe rollout ${target}.`
-    : formatRemedy('parallel-gated-set', {
-        NAME:
-          quoteShellArgument(name) +
-          formatNamespaceFlag(set.metadata.namespace) +
-          formatFieldManagerFlag(set),
-        TARGET: target,
-      });
+  const steps = listCauseSteps('parallel-gated-set', {
+    NAME:
+      quoteShellArgument(name) +
+      formatNamespaceFlag(set.metadata.namespace) +
+      formatFieldManagerFlag(set),
+    TARGET: target,
+  });
+  const viaOperator = createStep(
+    'configure',
+    `Set the update strategy OnDelete in ${resource}, because its operator would undo a change to the StatefulSet.`,
+  );
   const deletesAll = minor !== null && minor >= FIRST_MINOR_THAT_DELETES_ALL;
   return createResourceFinding({
     code: 'parallel-gated-set',
@@ -128,7 +131,10 @@ function checkParallelPodManagement({
     cause: deletesAll
       ? 'During a rolling update of a Parallel StatefulSet, this Kubernetes version deletes all unavailable old pods at once.'
       : 'During a rolling update of a Parallel StatefulSet, the controller deletes a healthy member while another one is outside the quorum. From Kubernetes 1.37, the controller deletes all unavailable members at once.',
-    remedy: `${remedy} See deploy/OPERATIONS.md#parallel-sets.`,
+    steps: [
+      ...(resource ? steps.with(0, viaOperator) : steps),
+      createStep('note', 'See deploy/OPERATIONS.md#parallel-sets.'),
+    ],
   });
 }
 
@@ -144,7 +150,7 @@ function checkMaxUnavailable({ set }: ClusterResources): KubernetesResourceProbl
       `statefulset/${name}: updateStrategy.rollingUpdate.maxUnavailable: ${maxUnavailable}`,
     ],
     cause: 'The ensemble can lose its quorum if several members are down at the same time.',
-    remedy: formatRemedy('roll-out-takes-several'),
+    steps: listCauseSteps('roll-out-takes-several'),
   });
 }
 
@@ -155,11 +161,9 @@ function checkClaims({ terminatingClaims }: ClusterResources): KubernetesResourc
     headline: `a replaced pod loses its volume, because the deletion of ${joinWithAnd(terminatingClaims)} is pending`,
     evidence: terminatingClaims.map((name) => `persistentvolumeclaim/${name}: Terminating`),
     cause: 'Kubernetes keeps a deleted claim only while a pod uses it.',
-    remedy: formatRemedy('claim-being-deleted'),
+    steps: listCauseSteps('claim-being-deleted'),
   });
 }
-
-export const KEEP_OUTDATED_PODS_ADVICE = formatRemedy('pods-outdated');
 
 function checkOutdatedPods({ set, pods }: ClusterResources): KubernetesResourceProblem | null {
   if (!set?.status?.updateRevision) return null;
@@ -172,8 +176,12 @@ function checkOutdatedPods({ set, pods }: ClusterResources): KubernetesResourceP
     (pod) => !outdated.includes(pod) && summarizePodStatus(pod).ready === false,
   );
   const nextStep = isManual
-    ? `Run quorum-probe rollout ${target}, because the next drain would otherwise start a revision that nobody has tried.`
-    : `Follow the update with kubectl rollout status ${target}.`;
+    ? createStep(
+        'restart',
+        'Replace these pods, because the next drain would otherwise start a revision that nobody has tried.',
+        { commands: [`quorum-probe rollout ${target}`] },
+      )
+    : createStep('check', `Follow the update with kubectl rollout status ${target}.`);
   return createResourceFinding({
     code: 'pods-outdated',
     severity: 'info',
@@ -182,6 +190,8 @@ function checkOutdatedPods({ set, pods }: ClusterResources): KubernetesResourceP
     cause: isManual
       ? 'With updateStrategy OnDelete, Kubernetes replaces no pod after a change.'
       : 'A rolling update is in progress, waits for an unready pod, or is held by a partition.',
-    remedy: isUpdatedPodUnready ? KEEP_OUTDATED_PODS_ADVICE : nextStep,
+    steps: isUpdatedPodUnready
+      ? listCauseSteps('pods-outdated')
+      : [{ ...nextStep, requires: ['quorum'] }, KEEP_RUNNING_MEMBERS],
   });
 }

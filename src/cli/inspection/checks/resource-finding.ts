@@ -1,4 +1,6 @@
 import { getProblemDefinition } from '../../../problems/findings.ts';
+import { describeRemedy } from '../../../problems/select-steps.ts';
+import type { Steps } from '../../../problems/steps.ts';
 import type { KubernetesResourceProblem } from '../collect/collection.ts';
 
 /**
@@ -6,9 +8,11 @@ import type { KubernetesResourceProblem } from '../collect/collection.ts';
  * code, and `summary` defaults to `headline` written as a sentence.
  */
 export function createResourceFinding(
-  one: Omit<KubernetesResourceProblem, 'severity' | 'summary'> & Partial<KubernetesResourceProblem>,
+  one: Omit<KubernetesResourceProblem, 'severity' | 'summary' | 'remedy' | 'steps'> &
+    Partial<Pick<KubernetesResourceProblem, 'severity' | 'summary'>> & { readonly steps: Steps },
 ): KubernetesResourceProblem {
   const [first = '', ...rest] = one.headline;
   const { severity } = getProblemDefinition(one.code);
-  return { severity, summary: `${first.toUpperCase()}${rest.join('')}.`, ...one };
+  const remedy = describeRemedy(one.steps, one.code, 'unknown');
+  return { severity, summary: `${first.toUpperCase()}${rest.join('')}.`, remedy, ...one };
 }

@@ -1,8 +1,10 @@
 import { isPeerPort, type Profile } from '../../../model/profile.ts';
-import { formatRemedy } from '../../../problems/cause-remedies.ts';
+import { listCauseSteps } from '../../../problems/cause-remedies.ts';
+import { createStep } from '../../../problems/steps.ts';
 import { hasServiceLookupInImage } from '../../../profiles/detect.ts';
+import { joinWithAnd } from '../../../util/pure/lists.ts';
 import { formatNamespaceFlag, quoteShellArgument } from '../../../util/pure/shell.ts';
-import { joinWithAnd, sanitizeLine } from '../../../util/terminal.ts';
+import { sanitizeLine } from '../../../util/terminal.ts';
 import { formatFieldManagerFlag } from '../../kubernetes/field-manager.ts';
 import { matchesSelector } from '../../kubernetes/label-selector.ts';
 import type {
@@ -40,7 +42,7 @@ export function checkServiceExists({
     evidence: [`statefulset/${set.metadata.name}: serviceName: ${name}`],
     cause:
       "DNS publishes the names of a StatefulSet's pods under its Service, so the members cannot resolve each other without it.",
-    remedy: formatRemedy('service-missing', { SERVICE: name }),
+    steps: listCauseSteps('service-missing', { SERVICE: name }),
   });
 }
 
@@ -61,7 +63,7 @@ export function checkPublishNotReadyAddresses({
     evidence: [`service/${name}: publishNotReadyAddresses is not true`],
     cause:
       'DNS publishes only ready pods, but a member cannot become ready until the members can resolve each other.',
-    remedy: formatRemedy('service-hides-unready', {
+    steps: listCauseSteps('service-hides-unready', {
       SERVICE:
         quoteShellArgument(name) +
         formatNamespaceFlag(service.metadata.namespace) +
@@ -97,7 +99,12 @@ export function checkPublishedMembers({
       evidence: [describeSelectorMismatch(service, first)],
       cause:
         'DNS publishes only the pods that the Service selects, so a member that restarts cannot resolve these peers.',
-      remedy: `Change spec.selector of the Service ${name} to the labels of the pods. The server configuration needs no change.`,
+      steps: [
+        createStep(
+          'configure',
+          `Change spec.selector of the Service ${name} to the labels of the pods. The server configuration needs no change.`,
+        ),
+      ],
     });
   }
   return createResourceFinding({
@@ -108,7 +115,7 @@ export function checkPublishedMembers({
       .map((one) => `${one.name}: ${one.addresses.join(', ')} is not an endpoint of ${name}`),
     cause:
       'The DNS names of these pods do not resolve because the selector of the Service does not match them, or because it hides unready pods.',
-    remedy: formatRemedy('service-without-member', { SERVICE: name }),
+    steps: listCauseSteps('service-without-member', { SERVICE: name }),
   });
 }
 
@@ -151,7 +158,7 @@ export function checkClientService({
     headline: `the client Service ${name} selects no pod`,
     evidence: [describeSelectorMismatch(empty, pod)],
     cause: 'The Service has no endpoints, so clients that use it cannot reach any member.',
-    remedy: formatRemedy('client-service-without-endpoints', { SERVICE: name }),
+    steps: listCauseSteps('client-service-without-endpoints', { SERVICE: name }),
   });
 }
 

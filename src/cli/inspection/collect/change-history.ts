@@ -26,6 +26,8 @@ export const changeHistorySchema = z.strictObject({
       currentRevision: text.nullable(),
       /** The command that stops the controller from replacing pods. Null if it replaces none. */
       pauseCommand: text.nullable(),
+      /** The command that reverses `pauseCommand`. Earlier releases did not save it. */
+      resumeCommand: text.optional(),
     })
     .nullable(),
   pods: list({

@@ -50,9 +50,18 @@ export async function fetchChangeHistory(
       owner: findOwner(set),
       updateRevision: set.status?.updateRevision ?? null,
       currentRevision: set.status?.currentRevision ?? null,
-      pauseCommand: requiresManualPodReplacement(set)
-        ? null
-        : formatStrategyPatchCommand(set, { type: 'OnDelete', rollingUpdate: null }),
+      ...(requiresManualPodReplacement(set)
+        ? { pauseCommand: null }
+        : {
+            pauseCommand: formatStrategyPatchCommand(set, {
+              type: 'OnDelete',
+              rollingUpdate: null,
+            }),
+            resumeCommand: formatStrategyPatchCommand(set, {
+              type: 'RollingUpdate',
+              rollingUpdate: set.spec.updateStrategy?.rollingUpdate ?? undefined,
+            }),
+          }),
     },
     pods: pods.slice(0, MAX_HISTORY_ITEMS).map((pod) => ({
       name: pod.metadata.name,

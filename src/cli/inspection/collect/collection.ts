@@ -9,6 +9,7 @@ import {
   srvrResponseSchema,
 } from '../../../model/evidence-schema.ts';
 import { serverStatusSchema } from '../../../model/server-status-schema.ts';
+import { stepsSchema } from '../../../model/step-schema.ts';
 import type { Immutable } from '../../../model/vocabulary.ts';
 import { SEVERITIES } from '../../../problems/severity.ts';
 import { changeHistorySchema } from './change-history.ts';
@@ -282,6 +283,8 @@ const resourceFinding = z.strictObject({
   evidence: printableLinesSchema,
   cause: printableTextSchema,
   remedy: printableTextSchema,
+  /** Earlier releases saved only the text. */
+  steps: stepsSchema.optional(),
 });
 export type KubernetesResourceProblem = Immutable<z.infer<typeof resourceFinding>>;
 

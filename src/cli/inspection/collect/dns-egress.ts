@@ -2,7 +2,8 @@
 
 import { stripDomain } from '../../../model/member-names.ts';
 import { ADMIN_PORT_BY_MESH_CONTAINER } from '../../../profiles/detect.ts';
-import { joinWithAnd, sanitizeLine } from '../../../util/terminal.ts';
+import { joinWithAnd } from '../../../util/pure/lists.ts';
+import { sanitizeLine } from '../../../util/terminal.ts';
 import type { Kubectl } from '../../kubernetes/kubectl.ts';
 import { evaluateDnsEgress, type NetworkPolicy } from '../../kubernetes/network-policies.ts';
 import type { PodObject } from '../../kubernetes/objects.ts';

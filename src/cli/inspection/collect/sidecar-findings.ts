@@ -1,7 +1,10 @@
 /** Validates the findings in a sidecar's report, which is untrusted and may come from any release. */
+
 import * as z from 'zod';
+import { stepsSchema } from '../../../model/step-schema.ts';
 import type { Immutable } from '../../../model/vocabulary.ts';
 import { SEVERITIES } from '../../../problems/severity.ts';
+import { removeCommands } from '../../../problems/steps.ts';
 import { sanitizeLine } from '../../../util/terminal.ts';
 
 const MAX_FINDINGS = 32;
@@ -19,6 +22,16 @@ const finding = z.object({
   summary: text,
   cause: text.catch(''),
   remedy: text.catch(''),
+  // A later release can have other kinds of steps, and its text is then used. No command is taken from a sidecar.
+  steps: stepsSchema
+    .transform((steps) =>
+      removeCommands(steps).map((step) => ({
+        ...step,
+        text: sanitizeLine(step.text, MAX_TEXT_CHARS),
+      })),
+    )
+    .optional()
+    .catch(undefined),
   evidence: z
     .array(text)
     .catch([])

@@ -2,8 +2,10 @@
  * Compares the growth of the pods with what their nodes have free, because a dry run does not schedule
  * the pod. The result only warns, because the scheduler can choose another node or preempt other pods.
  */
+
 import { groupBy } from '../../../util/pure/collections.ts';
-import { joinWithAnd, sanitizeLine } from '../../../util/terminal.ts';
+import { joinWithAnd } from '../../../util/pure/lists.ts';
+import { sanitizeLine } from '../../../util/terminal.ts';
 import { getObjects, type Kubectl } from '../../kubernetes/kubectl.ts';
 import { type PodObject, parseNodes, parsePods } from '../../kubernetes/objects.ts';
 import {

@@ -1,5 +1,5 @@
 /** Says what the new pods will be like, and at the end whether they are. */
-import { joinWithAnd } from '../../../util/terminal.ts';
+import { joinWithAnd } from '../../../util/pure/lists.ts';
 import { listClaimNames } from '../../kubernetes/claims.ts';
 import {
   describeDifference,

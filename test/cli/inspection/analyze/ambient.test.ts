@@ -77,9 +77,14 @@ test('the tunnel is blocked only if no policy of an isolated direction allows it
   }
 });
 
-test('the advice names no NetworkPolicy if none exists', async () => {
+test('a step that names NetworkPolicies says so if none exists', async () => {
   const { causes } = await diagnoseOutage([], { labels: AMBIENT });
-  assert.doesNotMatch(JSON.stringify(causes), /network ?polic/i);
+  const naming = causes
+    .flatMap(({ steps }) => steps)
+    .filter(({ text }) => /network ?polic/i.test(text));
+  assert.ok(naming.length > 0);
+  for (const { text } of naming)
+    assert.match(text, /No NetworkPolicy applies.*CNI-specific.*15008/);
 });
 
 test('an inspection in ambient mode lists the NetworkPolicies once', async () => {

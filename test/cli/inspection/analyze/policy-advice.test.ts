@@ -88,7 +88,7 @@ for (const reason of ['ErrImagePull', 'CrashLoopBackOff']) {
       const advice = await readAdvice(createCluster({ reason, isNative }));
       assert.match(
         advice,
-        /correct or delete .*quorum-probe-zk-zookeeper.*rollout statefulset\/zookeeper -n zk --restart --only zookeeper-0$/m,
+        /correct or delete .*quorum-probe-zk-zookeeper.*\nquorum-probe rollout statefulset\/zookeeper -n zk --restart --only zookeeper-0$/m,
       );
       assert.doesNotMatch(advice, /change to the template|rollout undo|kubectl (patch|delete)/);
     });
@@ -119,6 +119,6 @@ test('a policy is not blamed for a sidecar that may come from a template', async
   );
   assert.match(
     await readAdvice(createCluster({ updateRevision: 'zk-newer' })),
-    /change to the template.*If an admission policy added/,
+    /change the pod template.*If an admission policy added/,
   );
 });

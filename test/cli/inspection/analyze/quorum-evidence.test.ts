@@ -38,8 +38,11 @@ for (const [title, edit] of [
 ] as const)
   test(`four of six connected members do not prove a quorum if ${title}`, async (t) => {
     const { causes } = await diagnoseSaved(t, TWO_DOWN, edit);
-    assert.match(causes[0]?.remedy ?? '', /repair only db-1: .*FAILOVER TAKEOVER/);
-    assert.doesNotMatch(JSON.stringify(causes), /members have a quorum|keep losing their quorum/);
+    assert.match(causes[0]?.remedy ?? '', /If db-1 is still a master[^.]*FAILOVER TAKEOVER/);
+    assert.doesNotMatch(
+      JSON.stringify(causes),
+      /The other members have a quorum|keep losing their quorum/,
+    );
   });
 
 for (const [title, incident, edit] of [
@@ -49,5 +52,5 @@ for (const [title, incident, edit] of [
 ] as const)
   test(`the repair relies on the quorum if ${title}`, async (t) => {
     const { causes } = await diagnoseSaved(t, incident, edit);
-    assert.match(causes[0]?.remedy ?? '', /members have a quorum, so repair .*FAILOVER FORCE/);
+    assert.match(causes[0]?.remedy ?? '', /^The other members have a quorum.*FAILOVER FORCE/);
   });

@@ -16,18 +16,18 @@ const CHANGING_COMMAND =
 for (const [name, code, screen, commands] of [
   ['quota-after-upgrade', 'pod-creation-failed', /^.*cannot be created\n/, []],
   ['redis-memory-full-no-login', 'server-rejects-work', /^r-redis-node-2 .* primary$/m, []],
-  ['redis-only-our-policies-restarted', 'split-brain', /do +Stop all clients and back up/, []],
+  ['redis-only-our-policies-restarted', 'split-brain', /do +1\. Stop all clients and back up/, []],
   [
     'redis-password-changed',
     'revision-changed',
     /restore the previous password/,
-    ['patch', 'rollout'],
+    ['patch', 'rollout', 'patch'],
   ],
   ['redis-scaled-to-one', 'scaled-below-voters', /No quorum.*--replicas=3 -n cache/s, ['scale']],
   ['replica-count-forgotten', 'standalone-mode', /^.*accepts writes alone/, []],
   ['scaled-beyond-the-list', 'scaled-beyond-voters', /--replicas=3 -n shop/, ['scale']],
   ['scaled-to-one-after-install', 'scaled-below-voters', /--replicas=3 -n shop/, ['scale']],
-  ['two-frozen-after-upgrade', 'hung', /^.*zk-0 and zk-1 are hung\n/, []],
+  ['two-frozen-after-upgrade', 'hung', /^.*zk-0 and zk-1 are hung\n/, ['delete']],
 ] as const) {
   test(`the incident ${name} has one plan, which is that of ${code}`, async (t) => {
     const diagnosis = await diagnoseSaved(t, name);

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { selectPlan } from '../../../../src/cli/inspection/analyze/plan.ts';
 import { ADDRESSES } from '../../../commands/scan/captures.ts';
 import { runRollout } from '../../rollout/fake-rollout.ts';
 import {
@@ -13,6 +12,7 @@ import {
   withObjects,
   withPod,
 } from '../fake-cluster.ts';
+import { listPlanCommands } from './plan-commands.ts';
 import { diagnoseSaved } from './saved-diagnosis.ts';
 
 const NOW_MS = Date.UTC(2026, 10, 26);
@@ -196,7 +196,7 @@ const ROLLBACKS: Readonly<Record<string, readonly [ageSeconds: number, ...Histor
 for (const [title, [ageSeconds, ...histories]] of Object.entries(ROLLBACKS)) {
   test(`the rollback is printed, and no voter is deleted, if ${title}`, async () => {
     const { causes } = await diagnoseAsJson(addRevisions(createCluster(...histories), ageSeconds));
-    const commands = selectPlan(causes)?.commands?.join('\n') ?? '';
+    const commands = listPlanCommands(causes).join('\n');
     assert.match(commands, /OnDelete.*\n.*rollout undo .* --to-revision=1$/);
   });
 }
@@ -223,9 +223,9 @@ test('a folder without times shows a loop by its counts and exit codes', async (
 });
 
 test('members that work between two kills do not clear the revision', async (t) => {
-  const plan = selectPlan((await diagnoseSaved(t, 'liveness-one-down')).causes);
-  assert.equal(plan?.code, 'liveness-probe-failed');
-  assert.deepEqual(plan.commands?.slice(1), [
+  const { causes } = await diagnoseSaved(t, 'liveness-one-down');
+  assert.equal(causes[0]?.code, 'liveness-probe-failed');
+  assert.deepEqual(listPlanCommands(causes).slice(1), [
     'kubectl rollout undo statefulset/zk -n d13-flap --to-revision=1',
     'kubectl delete pod zk-2 -n d13-flap',
   ]);

@@ -126,7 +126,10 @@ test('a suspected cause does not advise moving files', async (t) => {
     server: null,
     reads: [unread, unread],
   }));
-  assert.match(diagnosis.causes[0]?.remedy ?? '', /^Restart no member.*explain corrupt-snapshot/);
+  assert.match(
+    diagnosis.causes[0]?.remedy ?? '',
+    /^This cause is not confirmed, so restart no member.*explain corrupt-snapshot/,
+  );
 });
 
 test('a serving member comes first only with a cause of its own', async (t) => {
@@ -139,7 +142,7 @@ test('a serving member comes first only with a cause of its own', async (t) => {
       headline: '',
       summary: '',
       cause: '',
-      remedy: '',
+      steps: [],
       evidence: [],
     });
   const findFirst = (code: string) =>

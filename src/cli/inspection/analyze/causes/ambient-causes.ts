@@ -1,8 +1,9 @@
 /** The faults of Istio's ambient mode, which would otherwise look like faults of the network or the servers. */
 
-import { formatRemedy } from '../../../../problems/cause-remedies.ts';
+import { listCauseSteps } from '../../../../problems/cause-remedies.ts';
 import { formatFindingRemedy } from '../../../../problems/finding-remedies.ts';
 import { AMBIENT_TUNNEL_PORT } from '../../../../problems/mesh-advice.ts';
+import { createStep } from '../../../../problems/steps.ts';
 import { formatNameList } from '../../../../util/pure/lists.ts';
 import {
   type AnalysisContext,
@@ -69,7 +70,12 @@ export function findDeniedPeerPorts({
       cause: isAfterUpdate
         ? 'The pod template has another service account or other labels than the running pods, and ztunnel judges new connections by those.'
         : 'ztunnel rejects new connections. Open connections can keep working until the next restart or election.',
-      remedy: `${formatRemedy('policy-denies-peers', { PORTS: ports })}${isAfterUpdate ? ' The rule must cover both the old and the new pods.' : ''}`,
+      steps: [
+        ...listCauseSteps('policy-denies-peers', { PORTS: ports }),
+        ...(isAfterUpdate
+          ? [createStep('note', 'The rule must cover both the old and the new pods.')]
+          : []),
+      ],
     }),
   ];
 }

@@ -1,5 +1,6 @@
 /** Finds the changes that separate the failing members from the working ones, whatever the fault is. */
-import { joinWithAnd } from '../../../../util/terminal.ts';
+import { createStep } from '../../../../problems/steps.ts';
+import { joinWithAnd } from '../../../../util/pure/lists.ts';
 import { type ChangeContext, type ComparedMember, RELATED_WITHIN_MS } from '../change-members.ts';
 import { createDiagnosedProblem } from '../evaluate-member.ts';
 import { adviseConfigMapRestore, advisePodRestore, adviseRollback } from '../rollback-advice.ts';
@@ -23,8 +24,14 @@ export interface Change {
 
 /** Charts put the checksum of their Secret into an annotation, so that a new password replaces the pods. */
 const SECRET_FIELD = /^[^ ]*(?:(?<!imagePull)secret|password)/i;
-const SECRET_CAUTION =
-  'If a password has changed, the new pods cannot log in to the old ones. In that case, first restore the previous password in its Secret, because a rollback does not restore it. ';
+const SECRET_CAUTION = createStep(
+  'configure',
+  'If a password has changed, the new pods cannot log in to the old ones. In that case, first restore the previous password in its Secret, because a rollback does not restore it.',
+);
+const DOWNGRADE_CAUTION = createStep(
+  'check',
+  'If the new image has run, first check that the system supports a downgrade.',
+);
 
 /**
  * A member that works between its restarts counts as failing, unless a change separates it from members that
@@ -70,12 +77,7 @@ function findRevisionChange(context: ChangeContext, revision: string): Change[] 
     reference === undefined
       ? `The previous revision is ${target}.`
       : `${formatSubject(unchanged, unchanged.every(isWorking) ? 'work' : 'remain')} on ${target}.`;
-  const advice = adviseRollback(context, failing, target, timing === 'coincides');
   const hasNewImage = fields?.some((line) => /^containers\[[^\]]*\]\.image:/.test(line));
-  const caution =
-    hasNewImage && reference === undefined
-      ? 'If the new image has run, first check that the system supports a downgrade. '
-      : '';
   const hasNewSecret = fields?.some((line) => SECRET_FIELD.test(line)) && reference !== undefined;
   const subject = formatSubject(failing, timing === 'too-early' ? 'start' : 'fail');
   const problem = createDiagnosedProblem({
@@ -89,8 +91,11 @@ function findRevisionChange(context: ChangeContext, revision: string): Change[] 
         ? 'The pod template changed, and no working pod has the change.'
         : 'The change is suspected only because the failure began soon after it.',
     evidence: fields ?? ['The fields are unknown, because the revisions were not read.'],
-    ...advice,
-    remedy: caution + (hasNewSecret ? SECRET_CAUTION : '') + advice.remedy,
+    steps: [
+      ...(hasNewImage && reference === undefined ? [DOWNGRADE_CAUTION] : []),
+      ...(hasNewSecret ? [SECRET_CAUTION] : []),
+      ...adviseRollback(context, failing, target, timing === 'coincides'),
+    ],
   });
   return [{ problem, timing }];
 }
@@ -117,8 +122,12 @@ function findMissedRevision({ history, members }: ChangeContext): Change[] {
     headline: `${formatSubject(failing, 'lack')} the revision of the working pods${summarizeFields(fields)}`,
     summary: `${formatSubject(failing, 'fail')} on the old revision ${previous}. ${formatSubject(working, 'work')} on ${revision}.`,
     cause: 'The pod template changed, and only the working pods have the change.',
-    remedy:
-      'Check whether all members must agree on a changed field. If so, replace the failing pods, and restart no other member.',
+    steps: [
+      createStep(
+        'restart',
+        `Check whether all members must agree on a changed field. If so, replace ${joinWithAnd(listNames(failing))}, and restart no other member.`,
+      ),
+    ],
     evidence: fields,
   });
   return [{ problem, timing: 'distant' }];
@@ -168,7 +177,7 @@ function findConfigMapChanges(context: ChangeContext): Change[] {
       summary: `${headline}${others.length === 0 ? '' : `, and after ${joinWithAnd(listNames(others))} started`}.`,
       cause: `The new content of the ConfigMap ${timing === 'separates' ? 'is the likely' : 'may be the'} cause, because no working server has started with it.`,
       evidence: [`configmap/${map.name}: last written ${formatAge(map.ageMs)} ago`],
-      ...adviseConfigMapRestore(context, failing, map, timing === 'coincides'),
+      steps: adviseConfigMapRestore(context, failing, map, timing === 'coincides'),
     });
     return { problem, timing };
   });
@@ -186,7 +195,7 @@ function findDifferingPod(context: ChangeContext): Change[] {
     summary: `${member.name} ${isFailingOrBlamed(member) ? 'fails' : 'has not joined yet'}, and its spec differs in fields on which all working pods agree.`,
     cause: 'A person, an operator or an admission controller has changed this pod.',
     evidence: member.uniqueFields,
-    ...advisePodRestore(context, [member]),
+    steps: advisePodRestore(context, [member]),
   });
   return [{ problem, timing: isFailingOrBlamed(member) ? 'separates' : 'too-early' }];
 }

@@ -1,9 +1,9 @@
 /** Compares the endpoints of the client Services with the members and their listeners. */
 
 import { listPeerPorts } from '../../../../model/profile.ts';
-import { formatRemedy } from '../../../../problems/cause-remedies.ts';
+import { listCauseSteps } from '../../../../problems/cause-remedies.ts';
+import { joinWithAnd } from '../../../../util/pure/lists.ts';
 import { quoteShellArgument } from '../../../../util/pure/shell.ts';
-import { joinWithAnd } from '../../../../util/terminal.ts';
 import type { ClientService } from '../../collect/collection.ts';
 import {
   type AnalysisContext,
@@ -73,7 +73,7 @@ function findForeignEndpoints(
       headline: `the client Service ${name} also sends clients to ${joinWithAnd(names)}, which ${verb}`,
       summary: `The Service ${name} has ready endpoints that no member is connected to, so writes through it may never reach this ensemble.`,
       cause: `The selector ${selector} also matches other pods, such as those of another release.`,
-      remedy: formatRemedy('client-service-foreign-endpoints', {
+      steps: listCauseSteps('client-service-foreign-endpoints', {
         SERVICE: name,
         SELECTOR: quoteShellArgument(selector),
       }),
@@ -116,7 +116,7 @@ function findClosedTargetPorts(
       summary: `Clients that use the Service ${name} cannot connect to ${joinWithAnd(names)}.`,
       cause:
         "The Service's targetPort or protocol differs from that on which the server accepts clients.",
-      remedy: formatRemedy('client-service-wrong-port', { SERVICE: name }),
+      steps: listCauseSteps('client-service-wrong-port', { SERVICE: name }),
       evidence: closed.map(({ member, open }) => `${member.name}: listens on ${open.join(', ')}`),
     }),
   ];

@@ -12,8 +12,9 @@ import {
   buildDivergenceFinding,
   describeDigestMismatch,
 } from '../../../../report/findings/divergence.ts';
+import { readProblemSteps } from '../../../../report/text-remedies.ts';
 import { findMostFrequent } from '../../../../util/pure/collections.ts';
-import { joinWithAnd } from '../../../../util/terminal.ts';
+import { joinWithAnd } from '../../../../util/pure/lists.ts';
 import {
   type AnalysisContext,
   createDiagnosedProblem,
@@ -84,7 +85,7 @@ export function findDivergedData({ members, profile }: AnalysisContext): Diagnos
     certainty: mismatches.some(({ isLasting }) => isLasting) ? 'confirmed' : 'suspected',
   };
   const isReported = mismatches.some(({ name }) => divergence.minority.includes(name));
-  const finding = buildDivergenceFinding(
+  const { remedy, ...finding } = buildDivergenceFinding(
     divergence,
     isReported ? 'confirmed' : certainty,
     profile.advice,
@@ -94,6 +95,7 @@ export function findDivergedData({ members, profile }: AnalysisContext): Diagnos
   return [
     createDiagnosedProblem({
       ...finding,
+      steps: readProblemSteps({ ...finding, remedy }, profile.advice),
       members: minority.length > 0 ? minority : mismatches.map(({ name }) => name),
       headline:
         minority.length > 0

@@ -1,8 +1,8 @@
 /** Finds out why the members cannot resolve each other's names. */
 
-import { formatRemedy } from '../../../../problems/cause-remedies.ts';
-import { REPLACE_POD_ADVICE } from '../../../../problems/remedy.ts';
-import { joinWithAnd } from '../../../../util/terminal.ts';
+import { listCauseSteps } from '../../../../problems/cause-remedies.ts';
+import { createStep } from '../../../../problems/steps.ts';
+import { joinWithAnd } from '../../../../util/pure/lists.ts';
 import type { ChangeHistory } from '../../collect/change-history.ts';
 import {
   type CauseContext,
@@ -12,7 +12,6 @@ import {
 } from '../evaluate-member.ts';
 import { collectMembers } from '../ranking.ts';
 import type { DiagnosedProblem } from '../schema.ts';
-import { describeStrategyPatch } from './pod-causes.ts';
 
 /**
  * How long a new pod's name may fail to resolve. CoreDNS caches a missing name for up to 30 s and a JVM
@@ -83,7 +82,7 @@ export function findResolverFaults(sources: CauseContext): DiagnosedProblem[] {
         ? "the cluster's DNS has no ready pod"
         : `DNS does not work in ${joinWithAnd(names)}, although the names belong to running pods`,
       summary: `${joinWithAnd(names)} cannot resolve the names of running pods, so the server list is not the cause.`,
-      ...explainResolver(isClusterDnsDown, ownSettings ?? null, sources.strategyPatch),
+      ...explainResolver(isClusterDnsDown, ownSettings ?? null),
       evidence: affected.flatMap(({ name, log }) =>
         (log?.match?.lines ?? []).map((line) => `${name}: ${line}`),
       ),
@@ -97,24 +96,28 @@ const NO_RESTART = 'Restart no member meanwhile, because it would resolve nothin
 function explainResolver(
   isClusterDnsDown: boolean,
   ownSettings: string | null,
-  strategyPatch: string | undefined,
-): Pick<DiagnosedProblem, 'cause' | 'remedy'> {
+): Pick<DiagnosedProblem, 'cause' | 'steps'> {
   if (isClusterDnsDown) {
     return {
       cause: 'The DNS Service in kube-system has no ready endpoint.',
-      remedy: `Restore CoreDNS (${CHECK_CLUSTER_DNS}). ${NO_RESTART}`,
+      steps: [createStep('configure', `Restore CoreDNS (${CHECK_CLUSTER_DNS}). ${NO_RESTART}`)],
     };
   }
   if (ownSettings !== null) {
     return {
       cause: `The pod has ${ownSettings}, so it does not get the cluster's DNS server and search domains by default.`,
-      remedy: `Set dnsPolicy: ClusterFirst, or ClusterFirstWithHostNet with hostNetwork. ${REPLACE_POD_ADVICE}${describeStrategyPatch(strategyPatch)}`,
+      steps: [
+        createStep(
+          'change-template',
+          'Set dnsPolicy: ClusterFirst, or ClusterFirstWithHostNet with hostNetwork.',
+        ),
+      ],
     };
   }
   return {
     cause:
       "The cluster's DNS is down, a NetworkPolicy or firewall blocks port 53 (5353 on OpenShift), or the pod's dnsPolicy bypasses that DNS.",
-    remedy: formatRemedy('dns-unavailable'),
+    steps: listCauseSteps('dns-unavailable'),
   };
 }
 

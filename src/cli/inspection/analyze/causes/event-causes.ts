@@ -1,5 +1,5 @@
-import { formatRemedy } from '../../../../problems/cause-remedies.ts';
-import { REPLACE_POD_ADVICE } from '../../../../problems/remedy.ts';
+import { listCauseSteps } from '../../../../problems/cause-remedies.ts';
+import { createStep } from '../../../../problems/steps.ts';
 import type { ContainerState, PodFailureDetails } from '../../collect/collection.ts';
 import {
   type EvaluatedMember,
@@ -10,7 +10,7 @@ import type { MemberFailureExplanation } from '../explanations.ts';
 
 type PodEvent = PodFailureDetails['events'][number];
 
-interface EventRule extends Pick<MemberFailureExplanation, 'code' | 'title' | 'cause' | 'remedy'> {
+interface EventRule extends Pick<MemberFailureExplanation, 'code' | 'title' | 'cause' | 'steps'> {
   /** The pattern is tested against a Kubernetes event in the form `REASON: MESSAGE`. */
   readonly pattern: RegExp;
   /**
@@ -33,7 +33,7 @@ export const PROBE_KILL = {
   title: 'the kubelet restarts the server because a liveness or startup probe fails',
   cause:
     'The liveness or startup probe is misconfigured, depends on the quorum, or gives the server too little time to load its data.',
-  remedy: formatRemedy('liveness-probe-failed'),
+  steps: listCauseSteps('liveness-probe-failed'),
 } as const;
 
 const EVENT_RULES: readonly EventRule[] = [
@@ -44,8 +44,12 @@ const EVENT_RULES: readonly EventRule[] = [
     appliesTo: ({ phase }) => phase === 'Absent',
     title: 'the pod cannot be created',
     cause: 'The StatefulSet controller reports the quoted error for the pod or its volume claim.',
-    remedy:
-      'Read the object that the error names with kubectl describe. The StatefulSet controller retries automatically.',
+    steps: [
+      createStep(
+        'check',
+        'Read the object that the error names with kubectl describe. The StatefulSet controller retries automatically.',
+      ),
+    ],
   },
   {
     code: 'pod-creation-failed',
@@ -54,7 +58,7 @@ const EVENT_RULES: readonly EventRule[] = [
     title: 'the pod cannot be created',
     cause:
       'The API server rejects the pod or its volume claim, for example because of an invalid field, a quota or an admission policy.',
-    remedy: formatRemedy('pod-creation-failed'),
+    steps: listCauseSteps('pod-creation-failed'),
   },
   {
     code: 'storage-class-missing',
@@ -62,7 +66,7 @@ const EVENT_RULES: readonly EventRule[] = [
     appliesTo: ({ node }) => node === null,
     title: "the storage class of the pod's volume does not exist",
     cause: 'A volume claim names a StorageClass that does not exist, so no volume is created.',
-    remedy: formatRemedy('storage-class-missing'),
+    steps: listCauseSteps('storage-class-missing'),
   },
   {
     code: 'pod-unschedulable',
@@ -71,8 +75,12 @@ const EVENT_RULES: readonly EventRule[] = [
     title: 'the pod cannot be scheduled because its volume claim is not bound',
     cause:
       'The storage class of the claim does not exist, there is no default class, or the provisioner has not created a volume.',
-    remedy:
-      'Read the events of the Pending claim with kubectl describe pvc, and compare its storageClassName with kubectl get storageclass.',
+    steps: [
+      createStep(
+        'check',
+        'Read the events of the Pending claim with kubectl describe pvc, and compare its storageClassName with kubectl get storageclass.',
+      ),
+    ],
   },
   {
     code: 'pod-unschedulable',
@@ -80,8 +88,12 @@ const EVENT_RULES: readonly EventRule[] = [
     appliesTo: ({ node }) => node === null,
     title: 'a scheduling gate holds the pod back',
     cause: 'The scheduler ignores a pod until a controller has removed its spec.schedulingGates.',
-    remedy:
-      'Repair the controller that the gate names, or remove the gate from the pod and from its template.',
+    steps: [
+      createStep(
+        'configure',
+        'Repair the controller that the gate names, or remove the gate from the pod and from its template.',
+      ),
+    ],
   },
   {
     code: 'pod-unschedulable',
@@ -89,7 +101,7 @@ const EVENT_RULES: readonly EventRule[] = [
     appliesTo: ({ node }) => node === null,
     title: 'the pod cannot be scheduled',
     cause: "No node satisfies the pod's resource requests, placement rules and volumes.",
-    remedy: `${formatRemedy('pod-unschedulable')} ${REPLACE_POD_ADVICE}`,
+    steps: listCauseSteps('pod-unschedulable'),
   },
   {
     code: 'pod-evicted',
@@ -97,7 +109,7 @@ const EVENT_RULES: readonly EventRule[] = [
     appliesTo: isMemberDown,
     title: 'the kubelet evicted the pod',
     cause: 'The node ran short of a resource, or the pod exceeded its ephemeral storage limit.',
-    remedy: formatRemedy('pod-evicted'),
+    steps: listCauseSteps('pod-evicted'),
   },
   {
     code: 'volume-mount-failed',
@@ -106,8 +118,12 @@ const EVENT_RULES: readonly EventRule[] = [
     appliesTo: isBeingCreated,
     title: 'a volume cannot be mounted',
     cause: 'A ConfigMap, a Secret or one of their keys is missing.',
-    remedy:
-      'Create the object or key that the event names, or correct its name in the pod template.',
+    steps: [
+      createStep(
+        'configure',
+        'Create the object or key that the event names, or correct its name in the pod template.',
+      ),
+    ],
   },
   {
     code: 'volume-mount-failed',
@@ -115,7 +131,7 @@ const EVENT_RULES: readonly EventRule[] = [
     appliesTo: isBeingCreated,
     title: 'a volume cannot be mounted',
     cause: 'The kubelet or the storage driver cannot provide the volume that the event names.',
-    remedy: formatRemedy('volume-mount-failed'),
+    steps: listCauseSteps('volume-mount-failed'),
   },
   {
     code: 'pod-sandbox-failed',
@@ -124,7 +140,7 @@ const EVENT_RULES: readonly EventRule[] = [
     title: 'the pod sandbox cannot be created',
     cause:
       "The node's container runtime or network plugin fails, or it rejects a setting of the pod.",
-    remedy: formatRemedy('pod-sandbox-failed'),
+    steps: listCauseSteps('pod-sandbox-failed'),
   },
   {
     code: 'node-not-ready',
@@ -135,7 +151,7 @@ const EVENT_RULES: readonly EventRule[] = [
       member.ready === false && member.details.containers.every(({ isReady }) => isReady),
     title: "the pod's node is not ready",
     cause: 'The node is down, or its kubelet cannot reach the API server.',
-    remedy: formatRemedy('node-not-ready'),
+    steps: listCauseSteps('node-not-ready'),
   },
   {
     ...PROBE_KILL,
@@ -227,9 +243,9 @@ export function explainEvents(member: EvaluatedMember): MemberFailureExplanation
   const explanations = member.details.events.map(formatEvent).flatMap((summary) => {
     const rule = EVENT_RULES.find(({ pattern }) => pattern.test(summary));
     if (!rule?.appliesTo(member, summary)) return [];
-    const { code, title, cause, remedy } = rule;
+    const { code, title, cause, steps } = rule;
     const evidence = quoteProbeFailure(member, summary);
-    return { code, title, cause, remedy, member: member.name, summary, evidence };
+    return { code, title, cause, steps, member: member.name, summary, evidence };
   });
   const [first] = explanations;
   if (first === undefined) return null;

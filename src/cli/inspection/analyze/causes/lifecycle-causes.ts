@@ -1,11 +1,12 @@
 /** Finds members whose server is not running, or whose pod the StatefulSet does not create or manage. */
 
 import { getStopRequirements } from '../../../../collectors/server/stop-requirements.ts';
-import { formatRemedy } from '../../../../problems/cause-remedies.ts';
+import { listCauseSteps } from '../../../../problems/cause-remedies.ts';
+import { createStep } from '../../../../problems/steps.ts';
 import { getMajority } from '../../../../quorum/ensemble/voter-list.ts';
 import { computeMajorityThreshold } from '../../../../quorum/members/resolve-members.ts';
+import { joinWithAnd } from '../../../../util/pure/lists.ts';
 import { formatNamespaceFlag, quoteShellArgument } from '../../../../util/pure/shell.ts';
-import { joinWithAnd } from '../../../../util/terminal.ts';
 import { describeContainerState } from '../containers.ts';
 import {
   type AnalysisContext,
@@ -65,8 +66,13 @@ export function findFailingMajority(context: CauseContext): DiagnosedProblem[] {
   const rule = joinWithAnd([...rules]);
   const ruleAdvice =
     rule === ''
-      ? ''
-      : ` Start with tls.mode in ${rule}, which must be ISTIO_MUTUAL if the members require mutual TLS.`;
+      ? []
+      : [
+          createStep(
+            'note',
+            `Start with tls.mode in ${rule}, which must be ISTIO_MUTUAL if the members require mutual TLS.`,
+          ),
+        ];
   return [
     createDiagnosedProblem({
       code: 'majority-without-quorum',
@@ -75,7 +81,7 @@ export function findFailingMajority(context: CauseContext): DiagnosedProblem[] {
       headline: `${joinWithAnd(names)} run and are a majority, but form no quorum${rule === '' ? '' : `; ${rule} sets their TLS mode`}`,
       summary: `${joinWithAnd(names)} are enough for a quorum, so the absence of ${joinWithAnd(down)} does not explain the outage.`,
       cause: 'An election is in progress, or new connections between the running members fail.',
-      remedy: formatRemedy('majority-without-quorum') + ruleAdvice,
+      steps: [...listCauseSteps('majority-without-quorum'), ...ruleAdvice],
       evidence: running.map(({ name, server }) => `${name}: ${server?.reason}`),
     }),
   ];
@@ -85,35 +91,55 @@ export function findFailingMajority(context: CauseContext): DiagnosedProblem[] {
 function explainDownMember(
   member: EvaluatedMember,
   context: AnalysisContext,
-): Pick<DiagnosedProblem, 'cause' | 'remedy'> {
+): Pick<DiagnosedProblem, 'cause' | 'steps'> {
   const server = findServerContainerState(member);
   if (member.phase === 'Absent') {
     const blocker = findCreationBlocker(member, context);
     return blocker === undefined
       ? {
           cause: 'The pod was deleted, and it is unknown why it has not been created again.',
-          remedy: 'If the pod does not appear, read the events in kubectl describe statefulset.',
+          steps: [
+            createStep(
+              'check',
+              'If the pod does not appear, read the events in kubectl describe statefulset.',
+            ),
+          ],
         }
       : {
           cause: `With OrderedReady, the controller creates the pod only after ${blocker.name} is Ready.`,
-          remedy: `Repair ${blocker.name} first. The controller then creates the missing pods.`,
+          steps: [
+            createStep(
+              'check',
+              `Repair ${blocker.name} first. The controller then creates the missing pods.`,
+            ),
+          ],
         };
   }
   if (server?.lastExit || server?.reason === 'CrashLoopBackOff') {
     return {
       cause: 'It is unknown why the server exits. Kubernetes already restarts it.',
-      remedy: `Read the whole log with kubectl logs ${quoteShellArgument(member.name)} --previous. If the failure began with a change to the pod template or the configuration, revert that change.`,
+      steps: [
+        createStep(
+          'check',
+          `Read the whole log with kubectl logs ${quoteShellArgument(member.name)} --previous. If the failure began with a change to the pod template or the configuration, revert that change.`,
+        ),
+      ],
     };
   }
   return server?.isRunning
     ? {
         cause:
           'The container runs, but it is unknown why the server does not listen. It may still be starting, or its start script may be waiting.',
-        remedy: `Follow the log with kubectl logs ${quoteShellArgument(member.name)} -f. If the server uses other ports, set --ports.`,
+        steps: [
+          createStep(
+            'check',
+            `Follow the log with kubectl logs ${quoteShellArgument(member.name)} -f. If the server uses other ports, set --ports.`,
+          ),
+        ],
       }
     : {
         cause: "The server's container has not started, and the reason is unknown.",
-        remedy: formatRemedy('member-down', { POD: quoteShellArgument(member.name) }),
+        steps: listCauseSteps('member-down', { POD: quoteShellArgument(member.name) }),
       };
 }
 
@@ -152,10 +178,12 @@ export function findOrderedStartDeadlock(context: AnalysisContext): DiagnosedPro
       certainty: 'suspected',
       members: names,
       headline: `${blocker.name} cannot become ready without a quorum, so ${joinWithAnd(names)} ${names.length === 1 ? 'is' : 'are'} never created`,
-      summary: `${profile.title} runs in ${blocker.name}, but the pod is not Ready, and the StatefulSet waits for it.`,
+      summary: `${profile.title} runs in ${blocker.name}, but the pod is not Ready, and the StatefulSet waits for it because of OrderedReady.`,
       cause:
         'The readiness check needs a quorum, but with podManagementPolicy OrderedReady, the next pod is created only after this one is Ready.',
-      remedy: formatRemedy('ordered-start-deadlock'),
+      steps: listCauseSteps('ordered-start-deadlock', { POD: blocker.name }).map((step) =>
+        step.action === 'restart' ? { ...step, pods: [blocker.name] } : step,
+      ),
       evidence: failure === null ? [] : [`${blocker.name}: ${failure}`],
     }),
   ];
@@ -173,7 +201,7 @@ export function findReleasedPods({ members, namespace }: AnalysisContext): Diagn
       summary: `The StatefulSet no longer manages ${name}, and cannot create another pod with that name.`,
       cause:
         'A label of the pod was removed or changed. Services and budgets that select the label have lost the pod too, so its DNS name may be gone.',
-      remedy: formatRemedy('pod-not-selected', {
+      steps: listCauseSteps('pod-not-selected', {
         POD: quoteShellArgument(name),
         LABELS: labels + formatNamespaceFlag(namespace),
       }),

@@ -1,4 +1,5 @@
-import { formatRemedy } from '../../../../problems/cause-remedies.ts';
+import { listCauseSteps } from '../../../../problems/cause-remedies.ts';
+import { createStep } from '../../../../problems/steps.ts';
 import { groupBy } from '../../../../util/pure/collections.ts';
 import { findLevel, isRoutineLevel } from '../../../logs/line-kinds.ts';
 import { reportsFailure, summarizeMessage } from '../../../logs/notable-messages.ts';
@@ -126,8 +127,12 @@ function explainSurvivedError(member: string, line: string): MemberFailureExplan
     title: `the start script continued after an error: ${line}`,
     summary: `The start script${member === '' ? '' : ` of ${member}`} logs an error and continues: ${line}`,
     cause: 'A command failed without ending the script. The later failure may be unrelated to it.',
-    remedy:
-      'If working members log the same line, ignore it. Otherwise, check whether the command provides a file or a setting that the later error names.',
+    steps: [
+      createStep(
+        'check',
+        'If working members log the same line, ignore it. Otherwise, check whether the command provides a file or a setting that the later error names.',
+      ),
+    ],
     evidence: [line],
     severity: 'warning',
     certainty: 'suspected',
@@ -140,8 +145,12 @@ function explainUnpreparedFile(member: string, line: string): MemberFailureExpla
     title: `the start script fails on a file that is needed later: ${line}`,
     cause:
       'A command failed without ending the script, and the later failure names the same file or directory.',
-    remedy:
-      'Correct this error first. Check that the quoted path is mounted, and that the container has the permission to read or write it.',
+    steps: [
+      createStep(
+        'configure',
+        'Correct this error first. Check that the quoted path is mounted, and that the container has the permission to read or write it.',
+      ),
+    ],
     severity: 'critical',
   };
 }
@@ -159,8 +168,12 @@ function explainFailedStart(
       title: `the JVM cannot start the server: ${summarizeMessage(lines)}`,
       summary: `The JVM${member === '' ? '' : ` in ${member}`} exits before the server runs.`,
       cause: 'The image, a mount or the java command does not provide what the quoted error names.',
-      remedy:
-        "Check the class path, the JVM options and the Java version against the error, and check that no volume hides the server's files.",
+      steps: [
+        createStep(
+          'check',
+          "Check the class path, the JVM options and the Java version against the error, and check that no volume hides the server's files.",
+        ),
+      ],
       certainty: 'confirmed',
     };
   }
@@ -171,8 +184,12 @@ function explainFailedStart(
       title: `the image's setup script rejects a setting: ${first}`,
       summary: `${script} rejects a setting, and the log shows no later start of the server.`,
       cause: 'An environment variable is missing, or has a value that the script does not accept.',
-      remedy:
-        "Correct the setting that the quoted line describes, in the container's environment or in the chart's values. The image's documentation lists the accepted values.",
+      steps: [
+        createStep(
+          'change-template',
+          "Correct the setting that the quoted line describes, in the container's environment or in the chart's values. The image's documentation lists the accepted values.",
+        ),
+      ],
       certainty: 'suspected',
     };
   }
@@ -182,8 +199,12 @@ function explainFailedStart(
       title: `the image's setup script fails: ${first}`,
       summary: `${script} logs an error, and the log shows no later start of the server.`,
       cause: 'The script does not accept a setting, or one of its steps has failed.',
-      remedy:
-        "Check the setting, file or host that the quoted line names against the container's environment and the image's documentation.",
+      steps: [
+        createStep(
+          'check',
+          "Check the setting, file or host that the quoted line names against the container's environment and the image's documentation.",
+        ),
+      ],
       certainty: 'suspected',
     };
   }
@@ -194,7 +215,7 @@ function explainFailedStart(
     summary: `The start script${member === '' ? '' : ` of ${member}`} logs an error: ${first}`,
     cause:
       'The script probably ended at this command, because the log shows no later start of the server.',
-    remedy: formatRemedy('start-failed'),
+    steps: listCauseSteps('start-failed'),
     certainty: 'suspected',
   };
 }
@@ -243,7 +264,7 @@ export function explainUnrecognizedError(
     member,
     survivedError,
     code: 'unrecognized-error',
-    remedy: formatRemedy('unrecognized-error'),
+    steps: listCauseSteps('unrecognized-error'),
     evidence: lines,
     // Even an error that ends a server can result from a fault elsewhere.
     certainty: 'suspected',

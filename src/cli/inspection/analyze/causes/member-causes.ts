@@ -1,8 +1,11 @@
-import { formatRemedy } from '../../../../problems/cause-remedies.ts';
+import { listCauseSteps } from '../../../../problems/cause-remedies.ts';
+import { createStep } from '../../../../problems/steps.ts';
+import { SYSTEM_OUTAGE_REMEDIES } from '../../../../profiles/outage-remedies.ts';
 import { formatSockets } from '../../../../report/format.ts';
+import { readProblemSteps } from '../../../../report/text-remedies.ts';
 import { groupBy } from '../../../../util/pure/collections.ts';
+import { joinWithAnd } from '../../../../util/pure/lists.ts';
 import { quoteShellArgument } from '../../../../util/pure/shell.ts';
-import { joinWithAnd } from '../../../../util/terminal.ts';
 import {
   type AnalysisContext,
   createDiagnosedProblem,
@@ -11,6 +14,7 @@ import {
   isMissedByLeader,
 } from '../evaluate-member.ts';
 import type { MemberFinding } from '../member-findings.ts';
+import { selectOutageSteps } from '../reported-outages.ts';
 import type { DiagnosedProblem } from '../schema.ts';
 
 export function findHungMembers({ members, profile }: AnalysisContext): DiagnosedProblem[] {
@@ -20,7 +24,7 @@ export function findHungMembers({ members, profile }: AnalysisContext): Diagnose
   const names = hung.map(({ name }) => name);
   const [first, ...others] = names;
   if (first === undefined) return [];
-  const repetition = others.length === 0 ? '' : ` Then do the same for ${joinWithAnd(others)}.`;
+  const repetition = `Run diagnose again before you do the same for ${joinWithAnd(others)}.`;
   return [
     createDiagnosedProblem({
       code: 'hung',
@@ -32,7 +36,13 @@ export function findHungMembers({ members, profile }: AnalysisContext): Diagnose
       ),
       cause:
         'The process is stopped or starved of CPU, in a long garbage collection, or waiting for a disk.',
-      remedy: formatRemedy('hung', { POD: quoteShellArgument(first) }) + repetition,
+      steps: [
+        ...listCauseSteps('hung', { POD: quoteShellArgument(first) }).map((step) => ({
+          ...step,
+          pods: [first],
+        })),
+        ...(others.length === 0 ? [] : [createStep('note', repetition)]),
+      ],
     }),
   ];
 }
@@ -93,14 +103,16 @@ function getFirstSentence(text: string): string {
  * such as `no-quorum`, is reported once with all affected members.
  */
 export function groupMemberProblemsByCode(
-  { members }: AnalysisContext,
+  { members, profile }: AnalysisContext,
   all: readonly MemberFinding[],
 ): DiagnosedProblem[] {
   return [...groupBy(all, ({ finding }) => finding.code)].flatMap(([code, group]) => {
     const first = group.find(({ finding }) => finding.severity === 'critical') ?? group[0];
     if (first === undefined) return [];
     const names = [...new Set(group.map(({ name }) => name))];
-    const { severity, summary, cause, remedy } = first.finding;
+    const { severity, summary, cause } = first.finding;
+    const source = members.find(({ name }) => name === first.name);
+    const steps = readProblemSteps(first.finding, profile.advice, SYSTEM_OUTAGE_REMEDIES);
     // One sidecar cannot know that every other member rejects work too.
     const isOutage = code === 'server-rejects-work' && names.length === members.length;
     // A sidecar can send any code, including the name of an inherited property.
@@ -123,7 +135,7 @@ export function groupMemberProblemsByCode(
         `${first.name}: ${getFirstSentence(summary)}`,
       summary: [...variants].map(([text, alike]) => summarizeForMembers(text, alike)).join(' '),
       cause,
-      remedy,
+      steps: source ? selectOutageSteps(steps, code, source) : steps,
       evidence: group.flatMap(({ finding, name }) =>
         finding.evidence.map((row) => `${name}: ${row}`),
       ),
@@ -158,7 +170,7 @@ export function findFailuresReportedBySidecars(
       ),
       cause:
         'The quorum-probe sidecar watches continuously and may have detected a fault that the two socket snapshots of diagnose miss, such as a silent peer. Its report may also be a few seconds old.',
-      remedy: formatRemedy('reported-broken', { POD: quoteShellArgument(names[0] ?? 'POD') }),
+      steps: listCauseSteps('reported-broken', { POD: quoteShellArgument(names[0] ?? 'POD') }),
     }),
   ];
 }

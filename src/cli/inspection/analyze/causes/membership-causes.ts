@@ -1,13 +1,14 @@
 import { getQuorumPort } from '../../../../model/profile.ts';
-import { formatRemedy } from '../../../../problems/cause-remedies.ts';
+import { listCauseSteps, RESTORE_VOTER_LIST } from '../../../../problems/cause-remedies.ts';
+import { formatPodDeletion } from '../../../../problems/restart-steps.ts';
+import { addRequirement, createStep } from '../../../../problems/steps.ts';
 import {
   findSplitBrainRisk,
   type SplitBrainRisk,
 } from '../../../../quorum/ensemble/split-brain.ts';
 import { computeMajorityThreshold } from '../../../../quorum/members/resolve-members.ts';
 import { groupBy } from '../../../../util/pure/collections.ts';
-import { formatNamespaceFlag, quoteShellArgument } from '../../../../util/pure/shell.ts';
-import { joinWithAnd } from '../../../../util/terminal.ts';
+import { joinWithAnd } from '../../../../util/pure/lists.ts';
 import { formatVoters, includesMember, type MemberList } from '../../collect/member-lists.ts';
 import {
   type AnalysisContext,
@@ -42,7 +43,13 @@ export function findSplitBrain(context: AnalysisContext): DiagnosedProblem[] {
         byLeader.length > 1
           ? 'The members have different voter lists, so each side of the split brain has a majority according to its own list.'
           : 'The groups of members were bootstrapped as separate clusters and have different cluster IDs.',
-      remedy: `${formatRemedy('split-brain', { GUIDE: context.profile.advice.recoveryGuide ?? null })} The runbook section QuorumTwoLeaders says more (quorum-probe explain QuorumTwoLeaders).`,
+      steps: [
+        ...listCauseSteps('split-brain', { GUIDE: context.profile.advice.recoveryGuide ?? null }),
+        createStep(
+          'note',
+          'The runbook section QuorumTwoLeaders says more (quorum-probe explain QuorumTwoLeaders).',
+        ),
+      ],
       evidence: describeVoterLists(listMembersWithOwnList(context)),
     }),
   ];
@@ -105,7 +112,11 @@ function findUnsafeVoterLists(context: AnalysisContext): DiagnosedProblem[] {
       summary:
         'The voter lists allow two disjoint majorities. The next election can lose acknowledged writes.',
       cause: 'More than one voter was added or removed in a single step.',
-      remedy: `Do not restart the leader. Apply the previous manifest, and delete the pods that still have the new list one at a time. Then add or remove one voter at a time (${RESIZE_GUIDE}).`,
+      steps: [
+        createStep('configure', 'Do not restart the leader. Apply the previous manifest.'),
+        createStep('restart', 'Delete the pods that still have the new list one at a time.'),
+        createStep('configure', `Then add or remove one voter at a time (${RESIZE_GUIDE}).`),
+      ],
       evidence: describeVoterLists(members),
     }),
   ];
@@ -135,7 +146,14 @@ export function findMembersWithWrongList(context: AnalysisContext): DiagnosedPro
       headline: `the voter list of ${names} differs from the majority's`,
       summary: `The working members agree on the voters, but the list of ${names} differs.`,
       cause: 'A member cannot join a leader whose followers are no majority by its own list.',
-      remedy: `Correct ${context.profile.advice.memberList} for ${names}, and restart only ${names}. Do not scale the StatefulSet or roll this list out to the other members.`,
+      steps: [
+        createStep(
+          'change-setting',
+          `Correct ${context.profile.advice.memberList} for ${names}. Do not scale the StatefulSet or roll this list out to the other members.`,
+          { pods: [] },
+        ),
+        createStep('restart', `Restart only ${names}.`),
+      ],
       evidence: describeVoterLists([...wrong, ...members.filter(isRight)]),
     }),
   ];
@@ -157,7 +175,7 @@ export function findDifferingVoterLists(context: AnalysisContext): DiagnosedProb
     summary: 'The members disagree about which servers are voting members.',
     cause:
       'A voter was added or removed, but some servers still use the old voter list because they read it only at startup.',
-    remedy: `${formatRemedy('voter-lists-differ')} See ${RESIZE_GUIDE}.`,
+    steps: [...listCauseSteps('voter-lists-differ'), createStep('note', `See ${RESIZE_GUIDE}.`)],
     evidence: describeVoterLists(members),
   });
   const working = members.filter((member) => isInQuorum(member) === true);
@@ -170,15 +188,27 @@ export function findDifferingVoterLists(context: AnalysisContext): DiagnosedProb
     !context.members.some(isMemberDown) && blocked.every((one) => isConnectedToAny(one, working));
   const outdated = findOutdatedMemberToRestart(members, working);
   if (outdated === undefined || blocked.length === 0 || !canAllVote) return [unfinished];
-  const deletion = `kubectl delete pod ${quoteShellArgument(outdated.name)}${formatNamespaceFlag(context.namespace)}`;
+  const deletion = formatPodDeletion(outdated.name, context.namespace ?? null);
   return [
     {
       ...unfinished,
       headline: `the resize is stuck: ${joinWithAnd(listNames(blocked))} cannot join a leader that has the old voter list`,
       cause:
         'The leader and its followers are not a majority of the new voter list, so the updated members do not accept the leader. If pod readiness depends on the quorum, a rolling update waits for those members indefinitely.',
-      remedy: `If the resize stays stuck for more than a minute, run ${deletion}, so that this ${isLeader(outdated) ? 'leader' : 'follower'} restarts with the new voter list. Writes pause until the next election is over. Then run diagnose again, because that election can leave the resize stuck once more. For future resizes, follow ${RESIZE_GUIDE}.`,
-      commands: [deletion],
+      steps: [
+        ...addRequirement('quorum', [
+          createStep(
+            'restart',
+            `If the resize stays stuck for more than a minute, delete ${outdated.name}, so that this ${isLeader(outdated) ? 'leader' : 'follower'} restarts with the new voter list. Writes pause until the next election is over.`,
+            { pods: [outdated.name], commands: [deletion] },
+          ),
+          createStep(
+            'check',
+            `Then run diagnose again, because that election can leave the resize stuck once more. For future resizes, follow ${RESIZE_GUIDE}.`,
+          ),
+        ]),
+        ...RESTORE_VOTER_LIST,
+      ],
     },
   ];
 }

@@ -1,12 +1,14 @@
-import { formatRemedy } from '../../../../problems/cause-remedies.ts';
+import { listCauseSteps } from '../../../../problems/cause-remedies.ts';
 import { formatFindingRemedy } from '../../../../problems/finding-remedies.ts';
+import { createStep } from '../../../../problems/steps.ts';
 import {
   describePartition,
   findPartialPartition,
   type PairReachability,
 } from '../../../../quorum/ensemble/partition.ts';
 import { explainPartition } from '../../../../report/findings/ensemble.ts';
-import { describeOtherMembers, joinWithAnd } from '../../../../util/terminal.ts';
+import { joinWithAnd } from '../../../../util/pure/lists.ts';
+import { describeOtherMembers } from '../../../../util/terminal.ts';
 import {
   type AnalysisContext,
   createDiagnosedProblem,
@@ -57,7 +59,7 @@ function describePartitionedGroup({
     evidence: lost.flatMap(({ evidence }) => evidence),
     cause:
       'A network partition silently drops packets between the pods. Typical reasons are a NetworkPolicy, a disconnected node or a missing route.',
-    remedy: formatRemedy('partition'),
+    steps: listCauseSteps('partition'),
   });
 }
 
@@ -68,7 +70,7 @@ function describePartitionedGroup({
 function describeBlockedPort(
   { members: inside, others }: PartitionedGroup,
   members: readonly EvaluatedMember[],
-): Pick<DiagnosedProblem, 'headline' | 'summary' | 'cause' | 'remedy'> | null {
+): Pick<DiagnosedProblem, 'headline' | 'summary' | 'cause' | 'steps'> | null {
   const listSockets = (from: readonly string[], to: readonly string[]) => {
     const addresses = members.flatMap((one) => (to.includes(one.name) ? one.addresses : []));
     return members
@@ -88,7 +90,13 @@ function describeBlockedPort(
     headline: `new connections to port ${port} are dropped ${between}`,
     summary: `Connection attempts to port ${port} ${between} get no answer, while their other connections are open.`,
     cause: `A NetworkPolicy or a firewall probably drops port ${port}. The open connections may be idle, so the whole path may be down too.`,
-    remedy: `Allow port ${port} between the members in the NetworkPolicies and firewalls. If it is allowed, check the routes of the nodes.`,
+    steps: [
+      createStep(
+        'configure',
+        `Allow port ${port} between the members in the NetworkPolicies and firewalls. If it is allowed, check the routes of the nodes.`,
+        { topic: 'NetworkPolicy' },
+      ),
+    ],
   };
 }
 
@@ -105,7 +113,7 @@ function describeLossyPath(path: NetworkPath, { members }: AnalysisContext): Dia
       evidence,
       cause:
         'One of the two members restarted or closed the connection, but its FIN or RST was lost or dropped by a firewall.',
-      remedy: formatRemedy('half-open'),
+      steps: listCauseSteps('half-open'),
     });
   }
   if (lost === null) {
@@ -123,9 +131,15 @@ function describeLossyPath(path: NetworkPath, { members }: AnalysisContext): Dia
     summary: `${lost.to} does not receive or acknowledge the data that ${lost.from} sends; ${qualifier}the other direction works.`,
     evidence,
     cause: 'The network silently drops the packets in one direction.',
-    remedy: hasLargeRetransmission(lost, members)
-      ? `${formatRemedy('one-way-loss')} If new connections still open, only large packets may be lost. Test the path's MTU from ${lost.from} with ping -M do -s SIZE, and lower the MTU of the pod network if that fails.`
-      : formatRemedy('one-way-loss'),
+    steps: hasLargeRetransmission(lost, members)
+      ? [
+          ...listCauseSteps('one-way-loss'),
+          createStep(
+            'check',
+            `If new connections still open, only large packets may be lost. Test the path's MTU from ${lost.from} with ping -M do -s SIZE, and lower the MTU of the pod network if that fails.`,
+          ),
+        ]
+      : listCauseSteps('one-way-loss'),
   });
 }
 
@@ -237,7 +251,9 @@ export function findPartialPartitionCause(
         summary: `${description}.`,
         evidence: own.flatMap(({ evidence }) => evidence),
         cause: explainPartition(partition, profile, hasQuorum),
-        remedy: formatFindingRemedy('partial-partition'),
+        steps: [
+          createStep('check', formatFindingRemedy('partial-partition'), { topic: 'NetworkPolicy' }),
+        ],
       }),
     ],
   };

@@ -1,5 +1,7 @@
 /** Names the NetworkPolicies that close the servers' ports. Only a failed test connection confirms such a cause. */
-import { formatRemedy } from '../../../../problems/cause-remedies.ts';
+
+import { listCauseSteps } from '../../../../problems/cause-remedies.ts';
+import { createStep } from '../../../../problems/steps.ts';
 import { groupBy } from '../../../../util/pure/collections.ts';
 import { formatNameList } from '../../../../util/pure/lists.ts';
 import type { ClosedPorts, DnsEgress } from '../../collect/collection.ts';
@@ -43,7 +45,7 @@ function describePolicies({
     return [describeUnchecked(`the NetworkPolicies cannot be listed (${listError})`)];
   if (behindProxy !== undefined) {
     const reason = `the effect of ${formatPolicies(behindProxy)} depends on the ports of a mesh proxy that quorum-probe does not know (${behindProxy.proxy})`;
-    return [describeUnchecked(reason, PROXY_REMEDY)];
+    return [describeUnchecked(reason, [createStep('check', PROXY_REMEDY)])];
   }
   // The test comes from a member. If something else admits the members, such as a policy of the network
   // plugin's own kind, it may admit the clients too. Without a Service, the port may have no clients,
@@ -98,10 +100,15 @@ function describeClosedPorts(
   const origin = isCausedByUpdate
     ? "The policies allow this on the earlier pods, so the replaced pods have other port names or labels than the policies' rules expect."
     : 'A NetworkPolicy closes every port of its pods that no policy allows.';
-  const remedy =
+  const steps =
     test === 'passed'
-      ? `Allow ${ports} before you rely on NetworkPolicies or change the network plugin.`
-      : formatRemedy(code, { PORTS: ports, POLICY: policies });
+      ? [
+          createStep(
+            'configure',
+            `Allow ${ports} before you rely on NetworkPolicies or change the network plugin.`,
+          ),
+        ]
+      : listCauseSteps(code, { PORTS: ports, POLICY: policies });
   return createDiagnosedProblem({
     code,
     ...(test === 'passed' && { severity: 'info' }),
@@ -114,9 +121,15 @@ function describeClosedPorts(
       test === 'passed'
         ? 'The network plugin does not enforce the policy, or a policy of another kind allows the connection.'
         : `${origin} ${effect}`,
-    remedy: isolatesEgress
-      ? `${remedy} The members' egress is isolated, so it must also allow ${DNS_RULE}. ${OTHER_EGRESS}`
-      : remedy,
+    steps: isolatesEgress
+      ? [
+          ...steps,
+          createStep(
+            'note',
+            `The members' egress is isolated, so it must also allow ${DNS_RULE}. ${OTHER_EGRESS}`,
+          ),
+        ]
+      : steps,
   });
 }
 
@@ -131,7 +144,12 @@ function describeClosedDns(dns: DnsEgress): DiagnosedProblem {
   if (!isCertain && test === 'untested') {
     return describeUnchecked(
       `whether DNS is allowed by ${policies} depends on the address or the labels of the cluster's DNS, ${outcome}`,
-      `Before you restart a member, check that the members' egress allows ${DNS_RULE}.`,
+      [
+        createStep(
+          'check',
+          `Before you restart a member, check that the members' egress allows ${DNS_RULE}.`,
+        ),
+      ],
     );
   }
   const headline = `${formatDenial(dns)} DNS queries (port 53) from the members, ${outcome}`;
@@ -144,13 +162,18 @@ function describeClosedDns(dns: DnsEgress): DiagnosedProblem {
     summary: `${headline}.`,
     evidence: [policies, ...(test === 'untested' ? [] : details)],
     cause: `A NetworkPolicy that isolates egress makes no exception for DNS. Open connections keep working, but a restarted member cannot resolve ${usesHostNames ? "its peers' names" : 'any host name'}.`,
-    remedy: `${usesHostNames ? 'Restart no member yet. Allow' : 'Unless the members use only addresses, allow'} egress to ${DNS_RULE} in ${policies}. ${OTHER_EGRESS}`,
+    steps: [
+      createStep(
+        'configure',
+        `${usesHostNames ? 'Restart no member yet. Allow' : 'Unless the members use only addresses, allow'} egress to ${DNS_RULE} in ${policies}. ${OTHER_EGRESS}`,
+      ),
+    ],
   });
 }
 
 function describeUnchecked(
   reason: string,
-  remedy = formatRemedy('policies-not-checked'),
+  steps = listCauseSteps('policies-not-checked'),
 ): DiagnosedProblem {
   return createDiagnosedProblem({
     code: 'policies-not-checked',
@@ -160,6 +183,6 @@ function describeUnchecked(
     summary: `Some policies were not checked: ${reason}.`,
     evidence: [reason],
     cause: 'A policy can deny new connections while the open ones keep working.',
-    remedy,
+    steps,
   });
 }

@@ -1,8 +1,8 @@
 import { needsMajority } from '../../../../model/profile.ts';
-import { formatRemedy } from '../../../../problems/cause-remedies.ts';
+import { listCauseSteps } from '../../../../problems/cause-remedies.ts';
 import { isQuorum, type VoterList } from '../../../../quorum/ensemble/voter-list.ts';
 import { groupBy } from '../../../../util/pure/collections.ts';
-import { joinWithAnd } from '../../../../util/terminal.ts';
+import { joinWithAnd } from '../../../../util/pure/lists.ts';
 import { type AnalysisContext, createDiagnosedProblem } from '../evaluate-member.ts';
 import type { DiagnosedProblem } from '../schema.ts';
 
@@ -10,12 +10,12 @@ const FAILURE_DOMAINS = [
   {
     kind: 'node',
     code: 'quorum-on-one-node',
-    remedy: formatRemedy('quorum-on-one-node'),
+    steps: listCauseSteps('quorum-on-one-node'),
   },
   {
     kind: 'zone',
     code: 'quorum-in-one-zone',
-    remedy: formatRemedy('quorum-in-one-zone'),
+    steps: listCauseSteps('quorum-in-one-zone'),
   },
 ] as const;
 
@@ -28,7 +28,7 @@ export function findPlacementRisks({
   if (voterList === null || !needsMajority(profile.quorum)) return [];
   const voters = members.filter(({ name }) => voterList.voters.includes(name));
   const size = voterList.voters.length + voterList.unnamed;
-  return FAILURE_DOMAINS.flatMap(({ kind, code, remedy }) =>
+  return FAILURE_DOMAINS.flatMap(({ kind, code, steps }) =>
     [...groupBy(voters, (member) => member[kind] ?? null)].flatMap(([domain, group]) => {
       const names = group.map(({ name }) => name);
       // No placement helps if the quorum cannot do without a single one of these voters.
@@ -40,7 +40,7 @@ export function findPlacementRisks({
         headline: `a failure of ${kind} ${domain} would end the quorum`,
         summary: `A failure of ${kind} ${domain} would end the quorum, because it holds ${names.length} of ${size} voters (${joinWithAnd(names)}).`,
         cause: `The scheduler has placed too many voters in one ${kind}.`,
-        remedy,
+        steps,
         evidence: names.map((name) => `${name}: ${kind} ${domain}`),
       });
     }),

@@ -1,9 +1,8 @@
 import { isReadable } from '../../../../model/server-status.ts';
-import { formatRemedy } from '../../../../problems/cause-remedies.ts';
-import { hasTrait } from '../../../../problems/findings.ts';
-import { REPLACE_POD_ADVICE } from '../../../../problems/remedy.ts';
+import { listCauseSteps } from '../../../../problems/cause-remedies.ts';
+import { createStep } from '../../../../problems/steps.ts';
+import { joinWithAnd } from '../../../../util/pure/lists.ts';
 import { formatNamespaceFlag, quoteShellArgument } from '../../../../util/pure/shell.ts';
-import { joinWithAnd } from '../../../../util/terminal.ts';
 import type { ContainerState } from '../../collect/collection.ts';
 import { describeContainerState, findFailedDataServer, isContainerFailing } from '../containers.ts';
 import {
@@ -103,7 +102,7 @@ function explainReturnedCommand(
     summary: `In ${name}, ${describeContainerState(server)}.`,
     cause:
       'The start script probably starts the server in the background. A container ends as soon as its command returns.',
-    remedy: `${formatRemedy('command-returns')} ${REPLACE_POD_ADVICE}`,
+    steps: listCauseSteps('command-returns'),
     evidence: log?.tail ?? [],
   };
 }
@@ -126,7 +125,7 @@ function explainPendingPod({
     title: `the pod has no node, and ${subject} has not handled it`,
     summary: `${name} is Pending, and no scheduler has placed or rejected it.`,
     cause: 'The scheduler that spec.schedulerName names is not installed or is not running.',
-    remedy: `${formatRemedy('scheduler-missing')} ${REPLACE_POD_ADVICE}`,
+    steps: listCauseSteps('scheduler-missing'),
     evidence: scheduler === undefined ? [] : [`schedulerName: ${scheduler}`],
   };
 }
@@ -146,7 +145,10 @@ function explainSilentNode(
     title: `the pod's node ${node} does not answer`,
     summary: `Neither the leader nor kubectl gets an answer from ${name} on node ${node}.`,
     cause: 'The node is down or cut off. Kubernetes shows such a node as Ready for about 50 s.',
-    remedy: `${formatRemedy('node-not-ready')} Do not drain another node meanwhile.`,
+    steps: [
+      ...listCauseSteps('node-not-ready'),
+      createStep('note', 'Do not drain another node meanwhile.'),
+    ],
     evidence: unread === null ? [] : [unread],
   };
 }
@@ -166,7 +168,12 @@ function explainTermination(
       title: `the pod stays Terminating because of the finalizer ${finalizers}`,
       summary: `The containers of ${name} have exited, but the pod still has the finalizer ${finalizers}.`,
       cause: 'The StatefulSet cannot replace the pod until the finalizer has been removed.',
-      remedy: `Repair the controller that owns the finalizer. If that controller no longer exists, remove the finalizer with kubectl edit pod ${pod}.`,
+      steps: [
+        createStep(
+          'configure',
+          `Repair the controller that owns the finalizer. If that controller no longer exists, remove the finalizer with kubectl edit pod ${pod}.`,
+        ),
+      ],
     };
   }
   return {
@@ -177,7 +184,7 @@ function explainTermination(
     cause: hasExited
       ? 'The containers have exited. A finalizer, or a volume that cannot be unmounted, may keep the pod.'
       : 'The server is shutting down, a preStop hook delays it, or it is blocked by a stalled disk.',
-    remedy: formatRemedy('pod-terminating', { POD: pod }),
+    steps: listCauseSteps('pod-terminating', { POD: pod }),
   };
 }
 
@@ -201,7 +208,7 @@ function explainCpuThrottling({
     title: `the CPU limit of ${cpu.limit} starves the server`,
     summary: `The server in ${name} has reached its CPU limit of ${cpu.limit} in ${Math.round(share * 100)} % of the periods in which it ran.`,
     cause: 'A throttled server starts slowly and misses the timeouts of its peers.',
-    remedy: `${formatRemedy('cpu-throttled')} ${REPLACE_POD_ADVICE}`,
+    steps: listCauseSteps('cpu-throttled'),
     evidence: [`cpu.stat: nr_periods ${cpu.periods}, nr_throttled ${cpu.throttledPeriods}`],
   };
 }
@@ -241,7 +248,7 @@ export function explainContainer(
       code: 'image-pull-failed',
       title: `the image of container ${name} cannot be pulled`,
       cause: 'The image does not exist, or the node cannot reach or log in to its registry.',
-      remedy: `${formatRemedy('image-pull-failed')} ${REPLACE_POD_ADVICE}`,
+      steps: listCauseSteps('image-pull-failed'),
       evidence: message === '' ? [] : [message],
     };
   }
@@ -254,7 +261,7 @@ export function explainContainer(
         memoryLimit === null
           ? 'The container or its node ran out of memory.'
           : `The container needs more than its memory limit of ${memoryLimit}.`,
-      remedy: `${formatRemedy('oom-killed')} ${REPLACE_POD_ADVICE}`,
+      steps: listCauseSteps('oom-killed'),
     };
   }
   if (/^(?:Create|Run)Container/.test(reason) || lastExit?.reason === 'StartError') {
@@ -263,25 +270,10 @@ export function explainContainer(
       code: 'container-start-failed',
       title: `container ${name} cannot be started`,
       cause: message || "The container runtime rejected the container's configuration.",
-      remedy: `${formatRemedy('container-start-failed')} ${REPLACE_POD_ADVICE}`,
+      steps: listCauseSteps('container-start-failed'),
     };
   }
   return null;
-}
-
-/** Completes the advice to delete pods if the controller could recreate them from the old template. */
-export function addStrategyPatch(
-  problem: DiagnosedProblem,
-  command: string | undefined,
-): DiagnosedProblem {
-  if (!hasTrait(problem.code, 'changes-template')) return problem;
-  return { ...problem, remedy: problem.remedy + describeStrategyPatch(command) };
-}
-
-export function describeStrategyPatch(command: string | undefined): string {
-  return command === undefined
-    ? ''
-    : ` A deleted pod can return with the old template, because the StatefulSet has no rollingUpdate.partition. To prevent that, first run ${command}`;
 }
 
 export function describeCrash(member: string, container: ContainerState): MemberFailureExplanation {
@@ -291,7 +283,10 @@ export function describeCrash(member: string, container: ContainerState): Member
     title: `container ${container.name} keeps exiting`,
     summary: `In ${member}, ${describeContainerState(container)}.`,
     cause: 'The server starts only after all init containers have succeeded.',
-    remedy: `${formatRemedy('init-container-failed', { POD: quoteShellArgument(member), CONTAINER: quoteShellArgument(container.name) })} ${REPLACE_POD_ADVICE}`,
+    steps: listCauseSteps('init-container-failed', {
+      POD: quoteShellArgument(member),
+      CONTAINER: quoteShellArgument(container.name),
+    }),
     evidence: container.logTail ?? [],
   };
 }

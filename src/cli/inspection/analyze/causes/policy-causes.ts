@@ -1,13 +1,14 @@
 /** Finds the failures that the admission policy of `inject --policy` causes itself. */
 
-import { formatRemedy } from '../../../../problems/cause-remedies.ts';
+import { listCauseSteps } from '../../../../problems/cause-remedies.ts';
 import {
   formatPolicyCommand,
   formatPolicyName,
   formatPolicyRemoval,
 } from '../../../../problems/policy-command.ts';
 import type { Severity } from '../../../../problems/severity.ts';
-import { joinWithAnd } from '../../../../util/terminal.ts';
+import { createStep } from '../../../../problems/steps.ts';
+import { joinWithAnd } from '../../../../util/pure/lists.ts';
 import type { CollectedEnsembleData } from '../../collect/collection.ts';
 import {
   type AnalysisContext,
@@ -43,14 +44,39 @@ export function blamePolicyForRejection(
   if (!namesSidecar && !isFound && !members.some(({ details }) => details.admittedSidecar))
     return {
       ...problem,
-      remedy: `${problem.remedy} If you have installed quorum-probe with a policy, its sidecar counts too. To remove that policy, run ${removal}`,
+      steps: [
+        ...problem.steps,
+        createStep(
+          'note',
+          `If you have installed quorum-probe with a policy, its sidecar counts too. To remove that policy, run ${removal}`,
+          { quotesCommand: true },
+        ),
+      ],
     };
   return {
     ...problem,
     headline: `${joinWithAnd(problem.members)} cannot be created with the sidecar that the admission policy ${policy} adds`,
     cause: `The MutatingAdmissionPolicy ${policy} adds the quorum-probe sidecar to each new pod, and the API server then rejects the pod. ${namesSidecar ? 'The rejection names the sidecar.' : 'The rejection does not name the sidecar, so it may also concern the pod template.'}`,
-    remedy: `Delete the policy with the first command, and stop no other member until the pod is back. The StatefulSet controller retries automatically, but with a growing delay. Then install the policy again with the second command, in which OPTIONS are those of the installation. Add --sidecar-resources if the rejection concerns resources.${namesSidecar ? '' : ' If the pod is still rejected without the policy, change the pod template or the rule that the event names.'}`,
-    commands: [removal, formatPolicyCommand('OPTIONS', namespace, statefulSet)],
+    steps: [
+      createStep(
+        'configure',
+        'Delete the policy, and stop no other member until the pod is back. The StatefulSet controller retries automatically, but with a growing delay.',
+        { commands: [removal] },
+      ),
+      createStep(
+        'configure',
+        'Then install the policy again. OPTIONS are those of the installation. Add --sidecar-resources if the rejection concerns resources.',
+        { commands: [formatPolicyCommand('OPTIONS', namespace, statefulSet)] },
+      ),
+      ...(namesSidecar
+        ? []
+        : [
+            createStep(
+              'configure',
+              'If the pod is still rejected without the policy, change the pod template or the rule that the event names.',
+            ),
+          ]),
+    ],
   };
 }
 
@@ -109,25 +135,20 @@ export function findOutdatedPolicy({
   if (first === undefined || sidecar === undefined) return [];
   const subject = `admission policy ${formatPolicyName(namespace, sidecar.statefulSet)} ${first.difference}`;
   return [
-    {
-      ...createDiagnosedProblem({
-        code: 'policy-outdated',
-        severity: isOutage ? 'info' : first.severity,
-        certainty: sidecar.isConfirmed ? 'confirmed' : 'suspected',
-        members: [...new Set(drifts.map(({ member }) => member.name))],
-        headline: `the ${subject}`,
-        summary: `The ${subject}.`,
-        evidence: drifts.map(
-          ({ member, difference }) => `${member.name}: its policy ${difference}`,
-        ),
-        cause:
-          'The policy adds the sidecar with the settings that the StatefulSet had when inject printed it. Each pod keeps them until it is replaced.',
-        remedy: formatRemedy('policy-outdated'),
+    createDiagnosedProblem({
+      code: 'policy-outdated',
+      severity: isOutage ? 'info' : first.severity,
+      certainty: sidecar.isConfirmed ? 'confirmed' : 'suspected',
+      members: [...new Set(drifts.map(({ member }) => member.name))],
+      headline: `the ${subject}`,
+      summary: `The ${subject}.`,
+      evidence: drifts.map(({ member, difference }) => `${member.name}: its policy ${difference}`),
+      cause:
+        'The policy adds the sidecar with the settings that the StatefulSet had when inject printed it. Each pod keeps them until it is replaced.',
+      steps: listCauseSteps('policy-outdated', {
+        UPDATE_COMMAND: formatPolicyCommand('OPTIONS', namespace, sidecar.statefulSet),
+        RESTART_COMMAND: formatRestartCommand(sidecar.statefulSet, namespace),
       }),
-      commands: [
-        formatPolicyCommand('OPTIONS', namespace, sidecar.statefulSet),
-        formatRestartCommand(sidecar.statefulSet, namespace),
-      ],
-    },
+    }),
   ];
 }

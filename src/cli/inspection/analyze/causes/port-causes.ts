@@ -1,8 +1,9 @@
 /** Finds members that use the peer ports in other roles than the working quorum does. */
 
-import { formatRemedy } from '../../../../problems/cause-remedies.ts';
+import { listCauseSteps } from '../../../../problems/cause-remedies.ts';
+import { createStep } from '../../../../problems/steps.ts';
+import { joinWithAnd } from '../../../../util/pure/lists.ts';
 import { quoteShellArgument } from '../../../../util/pure/shell.ts';
-import { joinWithAnd } from '../../../../util/terminal.ts';
 import { findSwappablePorts } from '../../collect/ports-in-use.ts';
 import { type CauseContext, createDiagnosedProblem, isInQuorum } from '../evaluate-member.ts';
 import type { DiagnosedProblem } from '../schema.ts';
@@ -36,12 +37,16 @@ export function findMembersWithSwappedPorts({
       cause: isConfigured
         ? 'The configuration has swapped the two ports since the working members started.'
         : `The server's configuration has the two ports in the opposite order, or the server is a former leader that could not bind its ${election.title}.`,
-      remedy: isConfigured
-        ? formatRemedy('peer-ports-swapped', {
+      steps: isConfigured
+        ? listCauseSteps('peer-ports-swapped', {
             MEMBER_LIST: profile.advice.memberList,
-            POD: joinWithAnd(names),
           })
-        : `Check with kubectl logs ${quoteShellArgument(first)} which port the server binds, and compare ${profile.advice.memberList} in that pod with a working pod.`,
+        : [
+            createStep(
+              'check',
+              `Check with kubectl logs ${quoteShellArgument(first)} which port the server binds, and compare ${profile.advice.memberList} in that pod with a working pod.`,
+            ),
+          ],
       evidence: [],
     }),
   ];

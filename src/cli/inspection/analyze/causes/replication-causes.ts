@@ -1,10 +1,9 @@
 /** Finds faults in data that is replicated outside the quorum, which the votes say nothing about. */
 
 import { getStopRequirements } from '../../../../collectors/server/stop-requirements.ts';
-import { formatRemedy } from '../../../../problems/cause-remedies.ts';
-import { formatNameList } from '../../../../util/pure/lists.ts';
+import { listCauseSteps } from '../../../../problems/cause-remedies.ts';
+import { formatNameList, joinWithAnd } from '../../../../util/pure/lists.ts';
 import { quoteShellArgument } from '../../../../util/pure/shell.ts';
-import { joinWithAnd } from '../../../../util/terminal.ts';
 import { describeContainerState, findFailedDataServer } from '../containers.ts';
 import { type AnalysisContext, createDiagnosedProblem } from '../evaluate-member.ts';
 import { explainLoggedError, mergeFailureExplanationsByCode } from '../explanations.ts';
@@ -26,7 +25,7 @@ export function findDownDataServers({ members }: AnalysisContext): DiagnosedProb
       headline: `the data server in ${joinWithAnd(names)} is not running`,
       summary: `The data server in ${joinWithAnd(names)} is not running, so it holds no current copy of the data.`,
       cause: 'It is unknown why the server fails. Kubernetes already restarts it.',
-      remedy: formatRemedy('data-server-down', {
+      steps: listCauseSteps('data-server-down', {
         POD: quoteShellArgument(first.name),
         CONTAINER: quoteShellArgument(first.container.name),
       }),
@@ -70,7 +69,7 @@ export function findUnsyncedReplicas({ members, profile }: AnalysisContext): Dia
     evidence: faults.map(({ name, role, problem: text }) => `${name}: the ${role} ${text}`),
     cause:
       'A replica is still copying the data, cannot reach its primary, or has a wrong replication password.',
-    remedy: formatRemedy('replica-not-synced'),
+    steps: listCauseSteps('replica-not-synced'),
   });
   return [...logged, { ...problem, follows: logged.length > 0 }];
 }
@@ -90,7 +89,7 @@ export function findOpenSlots({ members }: AnalysisContext): DiagnosedProblem[] 
       summary: `The keys of slot ${all} are split between two primaries, and a failover of either can make some of them unreadable.`,
       evidence: open.map(({ name, slots }) => `${name}: open slots: ${formatNameList(slots)}`),
       cause: 'A resharding is running or was interrupted.',
-      remedy: formatRemedy('slot-migration-open'),
+      steps: listCauseSteps('slot-migration-open'),
     }),
   ];
 }

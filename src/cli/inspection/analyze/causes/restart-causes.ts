@@ -1,6 +1,9 @@
 /** Explains why a server that works at this moment keeps restarting. */
+
 import type { Profile } from '../../../../model/profile.ts';
-import { formatRemedy } from '../../../../problems/cause-remedies.ts';
+import { listCauseSteps } from '../../../../problems/cause-remedies.ts';
+import { createStep } from '../../../../problems/steps.ts';
+import { needsRebuild } from '../../../../report/text-remedies.ts';
 import { quoteShellArgument } from '../../../../util/pure/shell.ts';
 import type { RestartLoop } from '../containers.ts';
 import type { EvaluatedMember } from '../evaluate-member.ts';
@@ -9,8 +12,10 @@ import { explainProbeKill, PROBE_KILL } from './event-causes.ts';
 import { advisesChangingData } from './volume-causes.ts';
 
 const SIGTERM_EXIT_CODE = 143;
-const REVERT_ADVICE =
-  'If the restarts began with a change to the pod template or the configuration, revert that change and replace the pods.';
+const REVERT_ADVICE = createStep(
+  'note',
+  'If the restarts began with a change to the pod template or the configuration, revert that change and replace the pods.',
+);
 
 /** `fromStatus` is the explanation that the container's status gives by itself, such as an OOM kill. */
 export function explainRestartLoop(
@@ -38,8 +43,14 @@ function explainLoggedExit(
 ): MemberFailureExplanation | null {
   const match = exitLog?.match;
   if (!match) return null;
-  const { symptom, notice, advisory, rebuild } = match.signature;
-  if (symptom || notice || advisory || rebuild || advisesChangingData(match.signature, profile))
+  const { symptom, notice, advisory } = match.signature;
+  if (
+    symptom ||
+    notice ||
+    advisory ||
+    needsRebuild(match.signature) ||
+    advisesChangingData(match.signature, profile)
+  )
     return null;
   return explainLoggedError(name, match, true);
 }
@@ -59,7 +70,14 @@ function explainExitCode(
       title:
         'the server keeps restarting after SIGTERM (exit code 143), probably because a liveness or startup probe fails',
       summary: `${summary} That code means SIGTERM, which the kubelet sends after a failed probe.`,
-      remedy: `Compare the probes and the events in kubectl describe pod ${quoteShellArgument(name)}. ${PROBE_KILL.remedy} ${REVERT_ADVICE}`,
+      steps: [
+        createStep(
+          'check',
+          `Compare the probes and the events in kubectl describe pod ${quoteShellArgument(name)}.`,
+        ),
+        ...PROBE_KILL.steps,
+        REVERT_ADVICE,
+      ],
       evidence: [],
     };
   }
@@ -71,7 +89,13 @@ function explainExitCode(
     cause: mayBeProbe
       ? 'The server exits by itself, or the kubelet stops it because a liveness or startup probe fails.'
       : 'The server exits by itself, or another process kills it. The container has no liveness or startup probe.',
-    remedy: `${formatRemedy('restart-loop', { POD: quoteShellArgument(name), CONTAINER: quoteShellArgument(container.name) })} ${REVERT_ADVICE}`,
+    steps: [
+      ...listCauseSteps('restart-loop', {
+        POD: quoteShellArgument(name),
+        CONTAINER: quoteShellArgument(container.name),
+      }),
+      REVERT_ADVICE,
+    ],
     evidence: exitLog?.unrecognized ?? exitLog?.match?.lines ?? exitLog?.tail ?? [],
   };
 }

@@ -1,8 +1,10 @@
 /** Finds a StatefulSet whose replicas were changed without the servers' voter list. */
+
 import { getFirstDnsLabel } from '../../../../model/member-names.ts';
-import { formatRemedy } from '../../../../problems/cause-remedies.ts';
+import { listCauseSteps } from '../../../../problems/cause-remedies.ts';
+import { createStep, type Step } from '../../../../problems/steps.ts';
+import { joinWithAnd } from '../../../../util/pure/lists.ts';
 import { formatNamespaceFlag, quoteShellArgument } from '../../../../util/pure/shell.ts';
-import { joinWithAnd } from '../../../../util/terminal.ts';
 import type { CollectedPod } from '../../collect/collection.ts';
 import { formatVoters, includesMember } from '../../collect/member-lists.ts';
 import { hasExitedWithError } from '../containers.ts';
@@ -54,7 +56,7 @@ export function findScaledDownVoters(context: AnalysisContext): DiagnosedProblem
         'The StatefulSet was scaled to fewer replicas than there are configured voters, so the removed pods count as failed voters.',
       cause:
         "kubectl scale does not change the servers' voter list. Pods whose readiness comes from quorum-probe may also stay ready without a quorum, because the sidecar expects the missing pods to return.",
-      ...adviseScalingUp(first, replicas, removed.length, context),
+      steps: adviseScalingUp(first, replicas, removed.length, context),
       evidence: [...new Set(lists.map((list) => `voters: ${formatVoters(list)}`))],
     }),
   ];
@@ -86,7 +88,7 @@ export function findUnlistedPods(context: AnalysisContext): DiagnosedProblem[] {
       headline: `replicas is ${members.length}, but the member list does not include ${joinWithAnd(names)}`,
       summary: `The StatefulSet was scaled to more replicas than the servers' member list has, and the server in ${exiting.name} exits.`,
       cause: "kubectl scale does not change the servers' member list.",
-      ...adviseScaling('scaled-beyond-voters', exiting.name, size, context),
+      steps: adviseScaling('scaled-beyond-voters', exiting.name, size, context),
       evidence: [...new Set(lists.map((list) => `voters: ${formatVoters(list)}`))],
     }),
   ];
@@ -110,19 +112,18 @@ function adviseScalingUp(
   replicas: number,
   missing: number,
   context: AnalysisContext,
-): Pick<DiagnosedProblem, 'remedy' | 'commands'> {
-  const code = 'scaled-below-voters';
-  const advice = adviseScaling(code, pod, replicas + missing, context);
-  if (context.hasQuorum || missing === 1) return advice;
-  const steps =
+): Step[] {
+  const scaleBy = (count: number) =>
+    adviseScaling('scaled-below-voters', pod, replicas + count, context);
+  if (context.hasQuorum || missing === 1) return scaleBy(missing);
+  const caution =
     'back up the remaining members, and add one replica at a time, because members without data could form a majority.';
-  if (context.hasPersistentVolumes)
-    return {
-      ...advice,
-      remedy: `${advice.remedy} If kubectl get pvc lacks the claims of the removed pods, ${steps}`,
-    };
-  const next = adviseScaling(code, pod, replicas + 1, context);
-  return { ...next, remedy: `The pods have no persistent volume, so ${steps} ${next.remedy}` };
+  return context.hasPersistentVolumes
+    ? [
+        createStep('check', `If kubectl get pvc lacks the claims of the removed pods, ${caution}`),
+        ...scaleBy(missing),
+      ]
+    : [createStep('back-up', `The pods have no persistent volume, so ${caution}`), ...scaleBy(1)];
 }
 
 function adviseScaling(
@@ -130,22 +131,32 @@ function adviseScaling(
   pod: string,
   replicas: number,
   { namespace, owner }: AnalysisContext,
-): Pick<DiagnosedProblem, 'remedy' | 'commands'> {
-  const remedy = `${formatRemedy(code, { SIZE: String(replicas) })} See ${RESIZE_GUIDE}.`;
+): Step[] {
+  const steps = listCauseSteps(code, { SIZE: String(replicas) });
+  const guide = createStep('note', `See ${RESIZE_GUIDE}.`);
   if (owner?.kind === 'operator')
-    return {
-      remedy: `${remedy} Set the replicas in ${owner.name}, because its operator would undo a change to the StatefulSet.`,
-    };
+    return [
+      ...steps,
+      guide,
+      createStep(
+        'note',
+        `Set the replicas in ${owner.name}, because its operator would undo a change to the StatefulSet.`,
+      ),
+    ];
   if (owner?.kind === 'gitops')
-    return {
-      remedy: `${remedy} Set the replicas in Git and let ${owner.name} apply them, because it would undo a change to the StatefulSet.`,
-    };
+    return [
+      ...steps,
+      guide,
+      createStep(
+        'note',
+        `Set the replicas in Git and let ${owner.name} apply them, because it would undo a change to the StatefulSet.`,
+      ),
+    ];
   const target = `statefulset/${removeOrdinal(pod)}`;
-  const flag = formatNamespaceFlag(namespace);
-  return {
-    remedy,
-    commands: [`kubectl scale ${quoteShellArgument(target)} --replicas=${replicas}${flag}`],
-  };
+  const commands = [
+    `kubectl scale ${quoteShellArgument(target)} --replicas=${replicas}${formatNamespaceFlag(namespace)}`,
+  ];
+  return [...steps.map((step) => ({ ...step, commands })), guide];
 }
 
 function removeOrdinal(pod: string): string {

@@ -2,7 +2,8 @@ import {
   explainUnreachableSidecars,
   UNREACHABLE_SIDECARS_IMPACT,
 } from '../../../../report/findings/peer-sidecars.ts';
-import { joinWithAnd } from '../../../../util/terminal.ts';
+import { readProblemSteps } from '../../../../report/text-remedies.ts';
+import { joinWithAnd } from '../../../../util/pure/lists.ts';
 import {
   type AnalysisContext,
   createDiagnosedProblem,
@@ -15,7 +16,7 @@ import type { DiagnosedProblem } from '../schema.ts';
  * Reports sidecars that cannot query each other. `diagnose` need not wait as the sidecar does,
  * because it knows which pods have a running sidecar: two of them should reach each other.
  */
-export function findUnreachableSidecars({ members }: AnalysisContext): DiagnosedProblem[] {
+export function findUnreachableSidecars({ profile, members }: AnalysisContext): DiagnosedProblem[] {
   const running = members.filter((member) => member.probe !== null && isInQuorum(member) === true);
   const reporting = running.filter(({ probe }) => probe?.peerSidecars === 'unreachable');
   const isConfirmed = reporting.length > 1;
@@ -26,9 +27,11 @@ export function findUnreachableSidecars({ members }: AnalysisContext): Diagnosed
   if (first === undefined || (!isConfirmed && affected.length < 2)) return [];
   const names = affected.map(({ name }) => name);
   const sidecars = `quorum-probe sidecars of ${joinWithAnd(names)}`;
+  const code = 'peer-sidecars-unreachable';
+  const explanation = explainUnreachableSidecars(first.probe?.mesh ?? 'unknown');
   return [
     createDiagnosedProblem({
-      code: 'peer-sidecars-unreachable',
+      code,
       certainty: isConfirmed ? 'confirmed' : 'suspected',
       members: names,
       headline: `the ${sidecars} get no reports from their peers`,
@@ -36,7 +39,8 @@ export function findUnreachableSidecars({ members }: AnalysisContext): Diagnosed
         ? `The ${sidecars} cannot reach any other sidecar, although the quorum works. ${UNREACHABLE_SIDECARS_IMPACT}`
         : `The ${sidecars} have no reports from their peers. If they run with --ask peers, their port is probably blocked.`,
       evidence: names.map((name) => `${name}: the sidecar has no report from a running sidecar`),
-      ...explainUnreachableSidecars(first.probe?.mesh ?? 'unknown'),
+      cause: explanation.cause,
+      steps: readProblemSteps({ code, ...explanation }, profile.advice),
     }),
   ];
 }

@@ -1,7 +1,8 @@
 /** Finds the causes that the servers' own status shows, and that their sockets cannot show. */
 
-import { formatRemedy } from '../../../../problems/cause-remedies.ts';
+import { listCauseSteps } from '../../../../problems/cause-remedies.ts';
 import { formatFindingRemedy } from '../../../../problems/finding-remedies.ts';
+import { createStep } from '../../../../problems/steps.ts';
 import {
   areRivalWriters,
   findRivalWriters,
@@ -12,7 +13,7 @@ import {
   ABANDONED_PRIMARY_CAUSE,
   classifyLoneWriter,
 } from '../../../../report/findings/multiple-writers.ts';
-import { joinWithAnd } from '../../../../util/terminal.ts';
+import { joinWithAnd } from '../../../../util/pure/lists.ts';
 import {
   type AnalysisContext,
   type CauseContext,
@@ -79,7 +80,25 @@ function findSeveralPrimaries(
       cause: mayBeFailover
         ? 'A failover leaves two primaries for some seconds. If this lasts, a server has started as a primary of its own.'
         : 'A server has started as a primary of its own, for example because it could not find the others.',
-      remedy: `${mayBeFailover ? 'Run diagnose again after 30 s. If the result is the same, continue. ' : ''}Stop all clients and back up the data of each primary. Restart no pod and reconnect no voter before that, because a demoted primary discards its data. Then choose the primary to keep, make the others its replicas, and point every voter at it. Restore the other writes from the backups.`,
+      steps: [
+        ...(mayBeFailover
+          ? [
+              createStep(
+                'check',
+                'Run diagnose again after 30 s, and continue only if the result is the same.',
+              ),
+            ]
+          : []),
+        createStep(
+          'back-up',
+          'Stop all clients and back up the data of each primary. Restart no pod and reconnect no voter before that, because a demoted primary discards its data.',
+          { pods: names },
+        ),
+        createStep(
+          'force',
+          'Then choose the primary to keep, make the others its replicas, and point every voter at it. Restore the other writes from the backups.',
+        ),
+      ],
       evidence: members.flatMap(describeReplication),
     }),
   ];
@@ -106,8 +125,17 @@ function findSeveralStandalones(
       headline: `Split brain: ${joinWithAnd(names)} each run standalone and accept writes; back up each one before you join them`,
       summary: `${joinWithAnd(names)} do not replicate, so their data diverges with every write.`,
       cause: 'The configuration of these servers lists no other members.',
-      remedy:
-        'Stop all clients and back up the data of each server. Do not correct the member list before that, because an election keeps the writes of only one server. Then choose the server whose data you keep, and follow quorum-probe explain split-brain.',
+      steps: [
+        createStep(
+          'back-up',
+          'Stop all clients and back up the data of each server. Do not correct the member list before that, because an election keeps the writes of only one server.',
+          { pods: names },
+        ),
+        createStep(
+          'follow-guide',
+          'Then choose the server whose data you keep, and follow quorum-probe explain split-brain.',
+        ),
+      ],
       evidence: names.map((name) => `${name}: the server reports that it runs standalone`),
     }),
   ];
@@ -138,7 +166,7 @@ export function findLoneWriter({ members, podCauses }: CauseContext): DiagnosedP
       cause: isStandalone
         ? "The server's configuration lists no other member."
         : ABANDONED_PRIMARY_CAUSE,
-      remedy: formatFindingRemedy('accepts-writes-alone'),
+      steps: [createStep('back-up', formatFindingRemedy('accepts-writes-alone'), { pods: names })],
       evidence: names.map((name) => `${name}: the server reports that it ${state}`),
     }),
   ];
@@ -166,7 +194,7 @@ export function findUnassignedServers({ members }: AnalysisContext): DiagnosedPr
         headline: `${joinWithAnd(names)} ${names.length === 1 ? 'belongs' : 'belong'} to no cluster`,
         summary: `The server in ${joinWithAnd(names)} owns no hash slot and knows no node that owns one, unlike the other servers.`,
         cause: 'The pod is new, or it has lost the file that stores its identity.',
-        remedy: formatRemedy('member-not-added'),
+        steps: listCauseSteps('member-not-added'),
         evidence,
       }),
     ];
@@ -181,7 +209,7 @@ export function findUnassignedServers({ members }: AnalysisContext): DiagnosedPr
       summary: `The servers in ${joinWithAnd(names)} own no hash slot and know no node that owns one.`,
       cause:
         'The command or Job that creates the cluster has not succeeded, or every pod has lost its volume.',
-      remedy: formatRemedy('cluster-not-created'),
+      steps: listCauseSteps('cluster-not-created'),
       evidence,
     }),
   ];

@@ -1,7 +1,9 @@
 /** Finds out why a pod is unready although its server runs. */
-import { formatRemedy } from '../../../../problems/cause-remedies.ts';
+
+import { listCauseSteps } from '../../../../problems/cause-remedies.ts';
+import { createStep } from '../../../../problems/steps.ts';
+import { joinWithAnd } from '../../../../util/pure/lists.ts';
 import { quoteShellArgument } from '../../../../util/pure/shell.ts';
-import { joinWithAnd } from '../../../../util/terminal.ts';
 import { findFailedDataServer, isContainerFailing } from '../containers.ts';
 import {
   type AnalysisContext,
@@ -62,10 +64,12 @@ export function findUnreadyPods({ members, profile }: AnalysisContext): Diagnose
       headline: `${joinWithAnd(names)}: the readiness check fails${impact}`,
       summary: `The server in ${joinWithAnd(names)} is in the quorum, but its pod is not Ready.`,
       cause: 'A readiness probe or a readiness gate fails for a reason other than the quorum.',
-      remedy: [
-        formatRemedy('pod-not-ready', { POD: quoteShellArgument(names[0] ?? 'POD') }),
-        ...(profile.advice.readinessCheck === undefined ? [] : [profile.advice.readinessCheck]),
-      ].join(' '),
+      steps: [
+        ...listCauseSteps('pod-not-ready', { POD: quoteShellArgument(names[0] ?? 'POD') }),
+        ...(profile.advice.readinessCheck === undefined
+          ? []
+          : [createStep('note', profile.advice.readinessCheck)]),
+      ],
       evidence: unready.flatMap((member) => {
         const failure = names.includes(member.name) ? findReadinessFailure(member) : null;
         return failure === null ? [] : `${member.name}: ${failure}`;
@@ -92,8 +96,12 @@ function explainReadinessGates(
     headline: `${joinWithAnd(unready.map(({ name }) => name))}: a readiness gate is not met${impact}`,
     cause:
       "All containers are ready, but no controller has set the quoted condition of the pod's readinessGates to True.",
-    remedy:
-      'Install or repair the controller that sets this condition, or remove the readiness gate from the pod template.',
+    steps: [
+      createStep(
+        'configure',
+        'Install or repair the controller that sets this condition, or remove the readiness gate from the pod template.',
+      ),
+    ],
     evidence,
   };
 }

@@ -1,11 +1,11 @@
 /** Finds members that store their data in the same folder. */
 
 import type { Profile } from '../../../../model/profile.ts';
-import { formatRemedy } from '../../../../problems/cause-remedies.ts';
+import { listCauseSteps } from '../../../../problems/cause-remedies.ts';
 import { hasTrait } from '../../../../problems/findings.ts';
-import { VOLUME_REPAIR_HINT } from '../../../../problems/volume-repair.ts';
+import { changesData } from '../../../../report/text-remedies.ts';
 import { groupBy } from '../../../../util/pure/collections.ts';
-import { joinWithAnd } from '../../../../util/terminal.ts';
+import { joinWithAnd } from '../../../../util/pure/lists.ts';
 import { type CauseContext, createDiagnosedProblem, isFailing } from '../evaluate-member.ts';
 import type { DiagnosedProblem } from '../schema.ts';
 
@@ -21,11 +21,7 @@ export function advisesChangingData(
   { logs }: Pick<Profile, 'logs'>,
 ): boolean {
   const signatures = logs?.signatures.filter((signature) => signature.code === code) ?? [];
-  return (
-    hasTrait(code, 'changes-files') ||
-    // A profile that an earlier release printed has only the hint.
-    signatures.some(({ changesData, remedy }) => changesData ?? remedy.includes(VOLUME_REPAIR_HINT))
-  );
+  return hasTrait(code, 'changes-files') || signatures.some(changesData);
 }
 
 /** Reports a volume that several members write to, if one of them fails. */
@@ -63,7 +59,7 @@ export function findSharedVolumes({
       summary: `${joinWithAnd(names)} write to ${first.source}.`,
       cause:
         "Servers on one data directory read the same identity and overwrite each other's files.",
-      remedy: formatRemedy('shared-volume'),
+      steps: listCauseSteps('shared-volume'),
       evidence: shared.map(({ member, source, path }) => `${member.name}: ${path} is ${source}`),
     }),
   ];

@@ -264,8 +264,8 @@ test('a note lists the pods that an OnDelete StatefulSet has not updated', async
   assert.equal(await diagnose('new', 'new', 'new'), undefined);
   const note = await diagnose('old', 'new', 'old');
   assert.match(
-    `${note?.summary} ${note?.remedy}`,
-    /zookeeper-0 and zookeeper-2\. Run quorum-probe rollout/,
+    `${note?.summary} ${note?.commands}`,
+    /zookeeper-0 and zookeeper-2\. quorum-probe rollout/,
   );
 });
 
@@ -303,7 +303,10 @@ test('a pod that has lost its label is found by name, and counts as a running me
   const { summary, codes, causes } = await diagnoseAsJson(cluster);
   assert.match(summary, /^3 of 3/);
   assert.deepEqual(codes, ['pod-not-selected']);
-  assert.match(causes[0]?.remedy ?? '', /kubectl label pod zookeeper-0 --overwrite app=zookeeper/);
+  assert.match(
+    causes[0]?.commands?.[0] ?? '',
+    /kubectl label pod zookeeper-0 --overwrite app=zookeeper/,
+  );
 });
 
 test('no advice about myid or data is given if the pods share their data volume', async () => {

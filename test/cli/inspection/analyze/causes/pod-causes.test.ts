@@ -243,17 +243,17 @@ test('an unexplained crash starts with its last words, the state and the newest 
   assert.doesNotMatch(out + readFileSync(join(folder, 'collection.json'), 'utf8'), /hunter2/);
 });
 
-test('prints the partition patch if a deleted pod could return with the old template', async () => {
+test("pauses a rolling update that could restart a voter, and then restores the StatefulSet's own strategy", async () => {
   const cluster = stopFirstServer({ status: createCrashLoop(137, 'OOMKilled') });
-  for (const rollingUpdate of [null, { partition: 0 }]) {
-    const spec = {
-      replicas: 3,
-      selector: { matchLabels: { app: 'zookeeper' } },
-      updateStrategy: { type: 'RollingUpdate', rollingUpdate },
-    };
+  for (const rollingUpdate of [undefined, { partition: 1, maxUnavailable: 1 }]) {
+    const updateStrategy = { type: 'RollingUpdate', rollingUpdate };
+    const spec = { replicas: 3, selector: { matchLabels: { app: 'zookeeper' } }, updateStrategy };
     const set = { kind: 'StatefulSet', metadata: { name: 'zookeeper', namespace: 'zk' }, spec };
     const { causes } = await diagnoseAsJson(withObjects(cluster, { statefulset: [set] }));
-    assert.equal(causes[0]?.remedy?.includes('"partition":0'), rollingUpdate === null);
+    const { steps, commands = [] } = causes[0] ?? assert.fail();
+    assert.match(commands[0] ?? '', /OnDelete/);
+    assert.ok(steps.at(-1)?.commands?.[0]?.includes(JSON.stringify({ updateStrategy })));
+    assert.doesNotMatch(commands.join(), /RollingUpdate/);
   }
 });
 

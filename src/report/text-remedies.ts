@@ -1,0 +1,138 @@
+/**
+ * Converts remedies that arrive as text to steps. The reports of sidecars, saved folders and custom profiles of every
+ * release have such text, and this is the only code that reads its words.
+ */
+import type { LogSignature } from '../model/log-schema.ts';
+import type { TroubleshootingAdvice } from '../model/profile.ts';
+import { KEEP_RUNNING_MEMBERS } from '../problems/cause-remedies.ts';
+import { ACTION_BY_FINDING, FINDING_STEPS } from '../problems/finding-remedies.ts';
+import { AMBIENT_TUNNEL_PORT, MESH_HINT_BY_KIND } from '../problems/mesh-advice.ts';
+import { listRebuildSteps } from '../problems/rebuild.ts';
+import { fillInRemedy } from '../problems/remedy.ts';
+import { REPLACE_PODS } from '../problems/restart-steps.ts';
+import {
+  addRequirement,
+  createStep,
+  fillInSteps,
+  type Step,
+  type StepAction,
+  type Steps,
+  VOLUME_REPAIR_HINT,
+} from '../problems/steps.ts';
+import { listStaleAddressSteps } from './findings/stale-addresses.ts';
+
+type Sentences = Readonly<Record<string, string>>;
+
+interface TextRemedy {
+  readonly code: string;
+  readonly cause: string;
+  readonly remedy: string;
+  readonly steps?: Steps | undefined;
+}
+
+const CHANGING_COMMAND =
+  /\bkubectl (?:-n \S+ )?(?:annotate|apply|create|delete|drain|edit|label|patch|rollout|scale|set)\b|\bquorum-probe (?:inject|rollout)\b/;
+
+/**
+ * Returns the steps of a sidecar's finding, or of a problem in a Kubernetes object. Each of `sentencesByTopic` that
+ * the text contains becomes a step of its own, so that the caller can leave it out.
+ */
+export function readProblemSteps(
+  problem: TextRemedy,
+  advice: TroubleshootingAdvice,
+  sentencesByTopic: Sentences = {},
+): Steps {
+  if (problem.steps !== undefined) return problem.steps;
+  const { code } = problem;
+  const action = Object.hasOwn(ACTION_BY_FINDING, code) ? ACTION_BY_FINDING[code] : undefined;
+  const steps = splitText(problem, action ?? 'check', sentencesByTopic);
+  const alternative = listStepsWithoutQuorum(code, advice).filter(
+    ({ requires }) => !requires?.includes('quorum'),
+  );
+  return alternative.length === 0
+    ? steps
+    : [...addRequirement('quorum', steps), ...addRequirement('no-quorum', alternative)];
+}
+
+/** The text that earlier releases have for these codes presupposes a quorum. */
+function listStepsWithoutQuorum(code: string, advice: TroubleshootingAdvice): Steps {
+  if (code === 'stale-peer-address')
+    return listStaleAddressSteps(advice, { hasOldPeer: true, hasOldPrimary: false });
+  if (code === 'data-diverged' || code === 'certificate-expiring')
+    return fillInSteps(FINDING_STEPS[code]);
+  return code === 'pods-outdated' || code === 'parallel-gated-set' ? [KEEP_RUNNING_MEMBERS] : [];
+}
+
+export function readSignatureSteps(signature: LogSignature): Steps {
+  const { steps, rebuild, remedy } = signature;
+  if (steps !== undefined) return steps;
+  if (rebuild !== undefined) return readRebuild(rebuild);
+  const action = remedy.includes(REPLACE_PODS.text) ? 'change-template' : 'check';
+  return splitText(signature, changesData(signature) ? 'edit-files' : action);
+}
+
+/** Returns true if the remedy writes, moves or deletes data. A profile that an early release printed has only the hint. */
+export function changesData({ changesData: isDeclared, remedy }: LogSignature): boolean {
+  return isDeclared ?? remedy.includes(VOLUME_REPAIR_HINT.text);
+}
+
+/** Returns true if the signature shows that the member's data is damaged or gone. */
+export function needsRebuild({ steps = [], rebuild }: LogSignature): boolean {
+  return rebuild !== undefined || steps.some(({ action }) => action === 'protect-copies');
+}
+
+function readRebuild({
+  steps,
+  stepsWithoutQuorum,
+  ...parts
+}: NonNullable<LogSignature['rebuild']>): Steps {
+  const discard = (clause: string): Step[] => [
+    createStep('discard-data', `Repair only {pod}: ${clause}`),
+    VOLUME_REPAIR_HINT,
+  ];
+  if (steps === undefined) return [...listRebuildSteps(parts), VOLUME_REPAIR_HINT];
+  const repair =
+    stepsWithoutQuorum === undefined
+      ? discard(steps)
+      : [
+          ...addRequirement('quorum', discard(steps)),
+          ...addRequirement('no-quorum', discard(stepsWithoutQuorum)),
+        ];
+  return listRebuildSteps({ ...parts, repair });
+}
+
+/** The first unknown part of the text gets the action, and the later ones continue it. */
+function splitText(
+  { cause, remedy }: TextRemedy,
+  action: StepAction,
+  sentencesByTopic: Sentences = {},
+): Step[] {
+  const notes = Object.entries({ ...MESH_HINT_BY_KIND, ...sentencesByTopic }).map(([topic, text]) =>
+    createStep('note', fillInRemedy(text), { topic }),
+  );
+  const parts = [REPLACE_PODS, ...notes]
+    .reduce<(string | Step)[]>(
+      (list, known) =>
+        list.flatMap((part) =>
+          typeof part === 'string'
+            ? part
+                .split(known.text)
+                .flatMap((text, index) => (index === 0 ? [text] : [known, text]))
+            : part,
+        ),
+      [remedy],
+    )
+    .filter((part) => typeof part !== 'string' || part.trim() !== '');
+  const main = parts.findIndex((part) => typeof part === 'string');
+  // Advice that names the tunnel's port already fits an ambient mesh.
+  const isAboutPolicies =
+    /network ?polic/i.test(`${cause} ${remedy}`) && !remedy.includes(String(AMBIENT_TUNNEL_PORT));
+  return parts.map((part, index) =>
+    typeof part === 'string'
+      ? createStep(index === main ? action : 'note', part.trim(), {
+          ...(index === main && isAboutPolicies && { topic: 'NetworkPolicy' }),
+          ...(CHANGING_COMMAND.test(part) && { quotesCommand: true }),
+        })
+      : part,
+  );
+}
