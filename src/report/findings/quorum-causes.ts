@@ -86,10 +86,11 @@ export const HUNG_SERVER_EXPLANATION: CauseAndRemedy = {
 const EXPLAINERS: readonly ((evaluation: Evaluation) => CauseAndRemedy | null)[] = [
   explainTooFewPods,
   explainIsolation,
+  // A server that waits for its peers can look hung, and a restart does not help even a hung one without DNS.
+  explainDnsOutage,
   explainHungServer,
   explainProxyAsPeer,
   explainFormerVoters,
-  explainDnsOutage,
   explainOldAddresses,
   explainTimeouts,
   // Unanswered attempts to reach its seeds explain why a server knows no other member.

@@ -17,6 +17,7 @@ import {
   HUNG_SERVER_REMEDY,
   type ProblemDetector,
 } from './finding.ts';
+import { explainDnsOutage } from './member-dns.ts';
 import { describeOtherPorts } from './other-ports.ts';
 import { detectRejectedConnections, detectRejectedWork } from './refusals.ts';
 import { listReplicaAddressCauses } from './stale-addresses.ts';
@@ -60,7 +61,10 @@ function detectUnresponsiveServer(evaluation: Evaluation): FindingWithoutSeverit
     cause:
       'The server is hung, starved of CPU, or short of memory. Some servers also do not respond until they have joined their cluster.',
     remedy: HUNG_SERVER_REMEDY,
-    explainedBy: ['file-descriptors-exhausted'],
+    explainedBy: [
+      'file-descriptors-exhausted',
+      ...(explainDnsOutage(evaluation)?.explainedBy ?? []),
+    ],
   };
   // A single scan cannot know whether the server has answered before.
   if (isOneShotScan(history) || hasServerAnswered(evaluation)) return finding;
