@@ -1,6 +1,7 @@
 import { Resolver, lookup as systemLookup } from 'node:dns/promises';
 import { toCanonicalAddress } from '../config/hosts.ts';
 import {
+  DNS_RETRY_MS,
   type DnsAnswer,
   type DnsAnswers,
   formatPodFqdn,
@@ -53,11 +54,11 @@ export function createDnsPoller({ lookup, isPodMissing, clock, onFailure }: DnsP
     try {
       return { kind: 'published', addresses: await lookup(name), atMs };
     } catch (error) {
+      const isRepeated = previous?.kind === 'failed' || clock() - atMs > DNS_RETRY_MS;
       const isMissing = waiting && !checkFirst && (await isPodMissing(name));
       if (isMissing || isNotFound(error)) return markUnpublished(previous, clock(), isMissing);
       const reason = getErrorMessage(error);
       onFailure(name, reason);
-      const isRepeated = previous?.kind === 'failed';
       return { kind: 'failed', addresses: previous?.addresses ?? [], atMs, reason, isRepeated };
     }
   }

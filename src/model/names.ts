@@ -22,9 +22,12 @@ export type DnsAnswer =
       readonly addresses: readonly Address[];
       readonly atMs: number;
       readonly reason: string;
-      /** True if the previous lookup of the name failed too. */
+      /** True if the previous lookup of the name failed too, or if the resolver has repeated its query in vain. */
       readonly isRepeated?: boolean;
     };
+
+/** The resolvers of glibc and musl repeat a lost query within five seconds (resolv.conf(5)). */
+export const DNS_RETRY_MS = 6_000;
 
 /**
  * Returns true if DNS itself fails, given the latest results for all other members' names. Neither a lost

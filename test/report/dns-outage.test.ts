@@ -12,7 +12,7 @@ import type { Socket } from '../../src/model/socket.ts';
 import type { StopAnswer } from '../../src/model/stop-checks.ts';
 import { groupFindingsByCause } from '../../src/problems/finding-groups.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import { PEERS, POD } from '../links/rows.ts';
+import { listens, PEERS, POD } from '../links/rows.ts';
 import { silent } from '../quorum/asked-evidence.ts';
 import { getFinding, listByName, startScans } from '../quorum/scans.ts';
 import { LEADER, LOOKING } from '../quorum/zookeeper-rows.ts';
@@ -155,6 +155,26 @@ for (const [failure, dns] of [
     });
   }
 }
+
+test('one round of lookups that time out is an outage, because the resolver has repeated each query', async () => {
+  const member = startMember();
+  await member.run(10, WORKING);
+  const { readiness } = getLast(await member.run(15, DROPPING, LOOKING));
+  assert.match(readiness.reason, /^members-unresolved: The DNS lookups/);
+});
+
+// A restarted etcd accepts no client connection until it has found a quorum.
+test('DNS comes before the advice to restart a server that does not respond', async () => {
+  const member = startMember();
+  await member.run(10, WORKING);
+  const rows = [listens('*:2181', undefined, 3), ...LOOKING.slice(1)];
+  const status = createServerStatus('unresponsive', {});
+  const server = { status, atMs: 70_000, consecutive: 9, stalledMs: 0 };
+  const report = getLast(await member.run(60, DROPPING, rows, { server }));
+  assert.equal(getFinding(report, 'server-unresponsive').severity, 'critical');
+  assert.match(report.readiness.reason, /^members-unresolved: The DNS lookups/);
+  assert.match(getFinding(report, 'no-quorum').remedy, /^Check the cluster's DNS/);
+});
 
 /** Returns a DNS that treats only the first `count` lookups of the peers in this way. */
 function failFirst(count: number, dns: Dns): Dns {

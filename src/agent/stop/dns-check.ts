@@ -1,10 +1,7 @@
 /** Tests before a stop that DNS answers, because the regular lookups of a healthy ensemble are 30 s apart. */
-import { type DnsAnswers, isDnsOutage } from '../../model/names.ts';
+import { DNS_RETRY_MS, type DnsAnswers, isDnsOutage } from '../../model/names.ts';
 import type { CheckResult } from '../../model/stop-checks.ts';
 import { SETTLE_MS } from '../../quorum/stop/stop-facts.ts';
-
-/** The resolvers of glibc and musl repeat a lost query within five seconds (resolv.conf(5)). */
-const MAX_WAIT_MS = 6_000;
 
 interface DnsCheckDependencies {
   readonly clock: () => number;
@@ -35,7 +32,7 @@ export function createDnsCheck(dependencies: DnsCheckDependencies): DnsCheck {
     },
     refresh() {
       running ??= new Promise<void>((resolve) => {
-        schedule(resolve, MAX_WAIT_MS);
+        schedule(resolve, DNS_RETRY_MS);
         void awaitAnswer(listNames()).then(resolve);
       }).finally(() => {
         running = null;
