@@ -191,21 +191,12 @@ export const FINDING_STEPS = {
   ],
 } satisfies Partial<Record<FindingCode, Steps>>;
 
-/** The kind of step of each finding whose remedy is one step that changes something. The other ones are checks. */
+/** The findings whose remedy is one step that is a backup, a restart, or a change that a restart must follow. */
 export const ACTION_BY_FINDING: Readonly<Record<string, StepAction>> = {
   'multiple-writers': 'back-up',
   'accepts-writes-alone': 'back-up',
   'loopback-only-listener': 'change-setting',
   'listener-address-mismatch': 'change-setting',
-  'client-port-loopback': 'configure',
-  'mesh-loopback-delivery': 'configure',
-  'mesh-path-failed': 'configure',
-  'election-port-blocked': 'configure',
-  'bootstrap-unpublished': 'configure',
-  'port-in-no-service': 'configure',
-  'mtu-black-hole': 'configure',
-  'member-list-mismatch': 'configure',
-  'peer-sidecars-unreachable': 'configure',
   'duplicate-leader': 'restart',
   'split-brain-risk': 'restart',
   'marked-down': 'restart',

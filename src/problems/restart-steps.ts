@@ -125,8 +125,10 @@ export function guardTemplateChange(steps: Steps, state: RepairState): Steps {
   const change = steps[at];
   if (change === undefined || rollingUpdate === null) return steps;
   const isTemplate = hasAction(steps, 'change-template');
+  // The patch that sets a partition would end OnDelete, which makes that patch unnecessary.
+  const partition = steps.findIndex(({ action }) => action === 'set-partition');
   const surround = (pause: Step, resume: Step): Steps => [
-    ...steps.toSpliced(at, 0, pause).filter(({ action }) => action !== 'set-partition'),
+    ...(partition < 0 ? steps.toSpliced(at, 0, pause) : steps.with(partition, pause)),
     resume,
   ];
   if (rollingUpdate === 'unknown') {

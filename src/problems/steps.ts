@@ -28,6 +28,8 @@ export const STEP_ACTIONS = [
   'follow-guide',
   /** Confirms a pod template that has already been changed. */
   'check-template',
+  /** Is text without a declared kind, which may check or change the configuration. */
+  'advise',
   /** Changes something that takes effect without a restart, such as a Service. */
   'configure',
   /** Changes something that the server reads at startup, such as a Secret. */
@@ -60,6 +62,7 @@ const EFFECT_BY_ACTION: Readonly<Record<StepAction, StepEffect>> = {
   compare: 'none',
   'follow-guide': 'none',
   'check-template': 'none',
+  advise: 'configuration',
   configure: 'configuration',
   'change-setting': 'configuration',
   'change-template': 'configuration',

@@ -45,7 +45,7 @@ export function readProblemSteps(
   if (problem.steps !== undefined) return problem.steps;
   const { code } = problem;
   const action = Object.hasOwn(ACTION_BY_FINDING, code) ? ACTION_BY_FINDING[code] : undefined;
-  const steps = splitText(problem, action ?? 'check', sentencesByTopic);
+  const steps = splitText(problem, action ?? 'advise', sentencesByTopic);
   const alternative = listStepsWithoutQuorum(code, advice).filter(
     ({ requires }) => !requires?.includes('quorum'),
   );
@@ -67,7 +67,7 @@ export function readSignatureSteps(signature: LogSignature): Steps {
   const { steps, rebuild, remedy } = signature;
   if (steps !== undefined) return steps;
   if (rebuild !== undefined) return readRebuild(rebuild);
-  const action = remedy.includes(REPLACE_PODS.text) ? 'change-template' : 'check';
+  const action = remedy.includes(REPLACE_PODS.text) ? 'change-template' : 'advise';
   return splitText(signature, changesData(signature) ? 'edit-files' : action);
 }
 

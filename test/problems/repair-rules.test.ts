@@ -1,8 +1,9 @@
 // Walks every remedy through every state, and checks the three rules that `selectSteps` promises.
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createGeneralState, type RepairState } from '../../src/problems/repair-state.ts';
-import { selectDeletable } from '../../src/problems/restart-steps.ts';
+import { listPartitionSteps, selectDeletable } from '../../src/problems/restart-steps.ts';
 import { selectSteps } from '../../src/problems/select-steps.ts';
 import {
   getEffect,
@@ -330,4 +331,24 @@ test('a suspected cause that needs a confirmation changes nothing', () => {
       entry.code,
     );
   }
+});
+
+test('no partition is set after OnDelete, because that patch would start the rolling update again', () => {
+  const rollingUpdate = {
+    pauseCommand: 'PAUSE',
+    resumeCommand: 'RESUME',
+    partitionCommand: 'PARTITION',
+    hasOwner: false,
+  };
+  const entry = REMEDY_CATALOGUE.find(({ code }) => code === 'oom-killed') ?? assert.fail();
+  const listPatches = (steps: Steps, state: RepairState) =>
+    selectSteps(steps, { ...state, rollingUpdate }).flatMap(({ commands = [] }) =>
+      commands.filter((one) => !one.startsWith('kubectl')),
+    );
+  const withPartition = [...listPartitionSteps({ ...LOST, rollingUpdate }), ...entry.steps];
+  assert.deepEqual(listPatches(withPartition, LOST), ['PAUSE', 'RESUME']);
+  assert.deepEqual(
+    listPatches(entry.steps, { ...PRESENT, withoutData: [], pods: PRESENT.pods.toReversed() }),
+    ['PARTITION'],
+  );
 });

@@ -42,7 +42,7 @@ test('a printed profile that changes the template gets OnDelete and the names of
 
 test('any other text stays one step with its own words', () => {
   const remedy = 'Run kubectl logs POD, and read $& twice.';
-  assert.deepEqual(selectForSignature({ remedy }, LOST), [{ action: 'check', text: remedy }]);
+  assert.deepEqual(selectForSignature({ remedy }, LOST), [{ action: 'advise', text: remedy }]);
 });
 
 test("an earlier sidecar's repair of diverged data is not advised without a quorum", () => {

@@ -9,7 +9,7 @@ export const OUTAGE = { symptom: true, persistent: true } as const;
 
 type RemedyFields = Pick<LogSignature, 'remedy' | 'steps' | 'changesData'>;
 
-/** Returns the fields of a signature whose remedy changes something. A remedy that only checks needs no steps. */
+/** Returns the fields of a signature whose remedy has several steps, or one that others must accompany. */
 export function defineSteps(...steps: Step[]): RemedyFields {
   const changesData = hasAction(steps, 'edit-files', 'protect-copies');
   return { remedy: describeRemedy(steps, '', 'any'), steps, ...(changesData && { changesData }) };

@@ -92,7 +92,11 @@ export function selectPlan(causes: readonly DiagnosedProblem[]): DiagnosedProble
   const own = first.steps.filter((step) => !isAccompanying(step) && !isRepeated(step));
   const [pause, resume] = (next.steps.some(isGuard) ? next : first).steps.filter(isGuard);
   const backups = next.steps.filter(({ action }) => action === 'back-up');
-  const rollback = next.steps.filter((step) => !isGuard(step) && !backups.includes(step));
+  // The patch that sets a partition would end OnDelete.
+  const endsPause = (step: Step) => pause !== undefined && step.action === 'set-partition';
+  const rollback = next.steps.filter(
+    (step) => !isGuard(step) && !endsPause(step) && !backups.includes(step),
+  );
   const alternative = `Or revert the change that ${next.code} shows, as follows.`;
   return {
     ...first,
