@@ -48,7 +48,7 @@ export function namePodsToRestart(steps: Steps, state: RepairState): Step[] {
     if (step.action === 'replace-pods') {
       // A step with pods of its own comes from a comparison that has already weighed the evidence.
       const isGuess = state.isSuspected && step.pods === undefined;
-      return replacePods(pods, state, isGuess, hasAction(steps.slice(0, index), 'back-up'));
+      return replacePods(pods, state, isGuess, steps.slice(0, index));
     }
     // The copies have already decided whether the member of a rebuild may start without data, unless that
     // decision only assumes a quorum.
@@ -63,7 +63,7 @@ function replacePods(
   failing: readonly PodState[],
   state: RepairState,
   isGuess: boolean,
-  hasBackup: boolean,
+  earlier: Steps,
 ): Step[] {
   const pods = failing.filter(({ exists }) => exists);
   const replace = (text: string, acted: readonly PodState[], commands: string[] = []): Step =>
@@ -75,10 +75,19 @@ function replacePods(
     return [replace(text, [])];
   }
   const deletable = selectDeletable(faulty, state);
-  if (deletable.length === 0) return [replace(describeKeptPods(faulty, state), [])];
-  const needsBackup = !hasBackup && risksLastCopy(state) && state.intact.length > 0;
+  if (deletable.length === 0) {
+    // A new container reads its Secrets and ConfigMaps again, and keeps the pod's emptyDir.
+    const isRestartEnough = hasAction(earlier, 'change-setting') && faulty.every(isIdle);
+    const restart = `If the data is on an emptyDir, restart only the server's container in ${joinNames(faulty)}, which keeps that data.`;
+    return [
+      replace(describeKeptPods(faulty, state), []),
+      ...(isRestartEnough ? [createStep('note', restart)] : []),
+    ];
+  }
+  const needsBackup =
+    !hasAction(earlier, 'back-up') && risksLastCopy(state) && state.intact.length > 0;
   const text =
-    deletable.length === failing.length || deletable.length === pods.length
+    deletable.length === pods.length
       ? `Then delete ${joinNames(deletable)}, and restart no other member.`
       : `Then delete only ${joinNames(deletable)}, and restart no other member. Run diagnose again afterwards.`;
   const commands = deletable.map(({ name }) => formatPodDeletion(name, state.namespace));

@@ -287,6 +287,7 @@ test('without volumes, a remedy protects the data, and keeps no member running t
   ] as const) {
     const steps = select(entry, { ...LOST, intact, hasPersistentVolumes: false });
     assert.match(steps[0]?.text ?? '', protection);
+    assert.match(joinSentences(steps), /restart only the server's container in db-0 and db-1/);
     assert.deepEqual(listDeletedPods(steps), []);
   }
 });
