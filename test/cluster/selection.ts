@@ -29,6 +29,7 @@ export const STORY = 'story.test.ts';
 const NODE_ONLY = [
   'acceptance.test.ts',
   'closed-ports.test.ts',
+  'drills-data.test.ts',
   'drills-installed.test.ts',
   'drills-majority.test.ts',
   'drills-upgraded.test.ts',

@@ -13,9 +13,11 @@ import { waitForReports } from '../harness/ensemble.ts';
 import { IMAGES } from '../harness/images.ts';
 import { dropNamespace, makeNamespace } from '../harness/namespace.ts';
 import { openShell } from '../harness/shell.ts';
-import type { Drill, Incident } from './incidents.ts';
+import type { Drill, Incident } from './incident.ts';
+import { observeResponse } from './observer.ts';
 import { startPager } from './pager.ts';
-import { respondToPage } from './responder.ts';
+import { createResponder } from './responder.ts';
+import { controlWrites } from './write-control.ts';
 
 /** Declares the drills of one stage. They may run side by side, because a drill mostly waits for its page. */
 export function declareDrills(
@@ -85,28 +87,44 @@ async function waitForHealth(deployment: Deployment): Promise<void> {
   await completeStep(deployment, 'assertSynced');
 }
 
-async function runIncident(
-  deployment: Deployment,
-  { alert, pageWithinMs, inject }: Incident,
-): Promise<string> {
+async function runIncident(deployment: Deployment, incident: Incident): Promise<string> {
   const { setup, servers, shell } = deployment;
   const pager = await startPager(deployment);
-  const { outcome, writes } = await runUnderWrites(
-    // Each lane of Redis Cluster writes to another shard.
+  // Each lane of Redis Cluster writes to another shard.
+  const control = controlWrites(
     setup.listLanes(servers).slice(0, setup.name === 'redis-cluster' ? undefined : 1),
-    async () => {
-      const brokenMs = performance.now();
-      const expected = await inject(deployment);
-      const description = await pager.waitForPage(alert, pageWithinMs);
-      const pagedMs = performance.now();
-      await respondToPage(shell, description, expected);
-      await pager.waitUntilResolved();
-      const resolvedMs = performance.now();
-      await waitForHealth(deployment);
-      return `${alert} after ${formatSeconds((pagedMs - brokenMs) / 1000)}, ${expected.cause}, resolved ${formatSeconds((resolvedMs - pagedMs) / 1000)} after the page`;
-    },
-  ).finally(pager.stop);
-  for (const { name, lost } of writes) assert.equal(lost, 0, `the lane "${name}" has lost writes`);
+  );
+  const { outcome, writes } = await runUnderWrites(control.lanes, async () => {
+    const startedMs = performance.now();
+    const fault = (await incident.inject({ ...deployment, ...control })) ?? {};
+    const page = await pager.waitForPage(incident.alert, incident.pageWithinMs);
+    const pagedMs = performance.now();
+    const countsAtPage = control.countWrites();
+    const observer = await observeResponse(deployment, incident, fault, control);
+    const end = await createResponder(shell, page, observer)
+      .followUntilDone()
+      .finally(observer.stop);
+    observer.verify(end);
+    const respondedMs = performance.now();
+    await fault.undo?.();
+    await pager.waitUntilResolved();
+    await waitForRollingUpdate(deployment);
+    await waitForHealth(deployment);
+    const summary = `${incident.alert} after ${formatSeconds((pagedMs - startedMs) / 1000)}, ${incident.cause}, ${end === 'stop' ? 'stopped' : 'healthy'} ${formatSeconds((respondedMs - pagedMs) / 1000)} after the page`;
+    return { summary, countsAtPage };
+  }).finally(pager.stop);
+  const destroyed = incident.destroysOneLane ? writes.findIndex(({ lost }) => lost > 0) : -1;
+  for (const [index, { name, lost }] of writes.entries()) {
+    const expected = index === destroyed ? outcome.countsAtPage[index] : 0;
+    assert.equal(lost, expected, `the lane "${name}" has lost writes`);
+  }
   const total = writes.reduce((sum, { acknowledged }) => sum + acknowledged, 0);
-  return `${outcome}, 0 of ${total} writes lost`;
+  return `${outcome.summary}, ${writes[destroyed]?.lost ?? 0} of ${total} writes lost`;
+}
+
+/** A restored update strategy replaces the pods that still have an earlier template. */
+async function waitForRollingUpdate({ shell }: Deployment): Promise<void> {
+  const strategy = await shell.run(`kubectl get ${TARGET} -o jsonpath={.spec.updateStrategy.type}`);
+  if (strategy === 'RollingUpdate')
+    await shell.run(`kubectl rollout status ${TARGET} --timeout=6m`);
 }

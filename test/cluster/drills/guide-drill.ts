@@ -10,7 +10,8 @@ import { GUIDE } from '../harness/install-guide.ts';
 import { readCodeBlocks } from '../harness/manual.ts';
 import type { Fixture } from '../harness/rollout-fixture.ts';
 import { openShell } from '../harness/shell.ts';
-import { respondToPage } from './responder.ts';
+import { checkScreens } from './observer.ts';
+import { createResponder } from './responder.ts';
 
 const TIMEOUT_MS = 240_000;
 
@@ -52,10 +53,8 @@ export async function runGuideDrill({ api, namespace, ledger }: Fixture): Promis
   await waitForReports(survivor, 'the condition of QuorumLost holds', TIMEOUT_MS, ({ quorum }) =>
     assert.ok(quorum.lost),
   );
-  await respondToPage(shell, renderDescription(namespace), {
-    firstLine: /No quorum/,
-    cause: 'scaled-below-voters',
-  });
+  const onScreen = checkScreens({ headline: /No quorum/, cause: 'scaled-below-voters' });
+  await createResponder(shell, renderDescription(namespace), { onScreen }).followScreen();
   await ledger.waitForMembers(3);
   await ledger.waitForWrites();
   await waitForReports(

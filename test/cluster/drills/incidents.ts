@@ -1,45 +1,28 @@
+// Incidents that need no data to be discarded, on ensembles that got the sidecar later.
 import assert from 'node:assert/strict';
 import { eventually } from '../../support/eventually.ts';
 import { completeStep, type Deployment, TARGET } from '../acceptance/deployment.ts';
-import { NAME, PASSWORD } from '../acceptance/servers.ts';
+import { NAME } from '../acceptance/servers.ts';
 import { startFaultInjector } from '../harness/fault-injector.ts';
+import { findVolumeFolder, runRedisCli } from './faults.ts';
 import { readGuideFault } from './guide-drill.ts';
-import type { ExpectedResponse } from './responder.ts';
-
-export interface Incident {
-  readonly title: string;
-  readonly pageWithinMs?: number;
-  readonly alert: 'QuorumLost' | 'QuorumWritesFailing';
-  readonly inject: (deployment: Deployment) => Promise<ExpectedResponse>;
-}
-
-/** Incidents that follow each other on one installation. */
-export interface Drill {
-  readonly setup: 'zookeeper' | 'redis-sentinel' | 'redis-cluster' | 'etcd';
-  /**
-   * `created` means that the pods have had the sidecar since their first start. `upgraded` means that a
-   * harmless change of the pod template has just been rolled out.
-   */
-  readonly stage: 'created' | 'installed' | 'upgraded';
-  readonly editManifest?: (manifest: string) => string;
-  /** Further flags of `inject` for the stage `created`. */
-  readonly injectFlags?: string;
-  readonly prepare?: (deployment: Deployment) => Promise<void>;
-  readonly incidents: readonly Incident[];
-}
+import type { Drill, Incident } from './incident.ts';
 
 const SCALED_TO_ONE: Incident = {
   title: 'the StatefulSet is scaled to one pod',
   alert: 'QuorumLost',
+  headline: /No quorum/,
+  cause: 'scaled-below-voters',
   async inject({ shell }) {
     await shell.run(readGuideFault().replaceAll('zookeeper', NAME));
-    return { firstLine: /No quorum/, cause: 'scaled-below-voters' };
   },
 };
 
 const MISSING_COMMAND: Incident = {
   title: 'two pods get a command that does not exist',
   alert: 'QuorumLost',
+  headline: /No quorum.*new revision/,
+  cause: 'container-start-failed',
   async inject({ shell }) {
     const containers = [{ name: 'zookeeper', command: ['/missing'] }];
     const spec = {
@@ -49,55 +32,35 @@ const MISSING_COMMAND: Incident = {
     await shell.run(
       `kubectl patch ${TARGET} -p '${JSON.stringify({ spec })}'; kubectl delete pod db-1 db-2 --wait=false`,
     );
-    return { firstLine: /No quorum.*new revision/, cause: 'container-start-failed' };
+    return { kept: 'db-0' };
   },
 };
 
 const TWO_FROZEN: Incident = {
   title: 'two servers are frozen',
   alert: 'QuorumLost',
-  async inject({ namespace, shell }) {
+  headline: /No quorum.*db-0 and db-1 are hung$/,
+  cause: 'hung',
+  async inject({ namespace }) {
     const faults = await startFaultInjector();
     await Promise.all(
       ['db-0', 'db-1'].map((pod) => faults.signal(namespace, pod, 'zookeeper', 'STOP')),
     );
-    const act = () => shell.run('kubectl delete pod db-0; kubectl delete pod db-1');
-    return {
-      firstLine: /No quorum.*db-0 and db-1 are hung$/,
-      cause: 'hung',
-      prose: { says: /delete the pod\. Then do the same for db-1/, act },
-    };
+    return { kept: 'db-2' };
   },
 };
 
 const QUOTA: Incident = {
   title: 'a quota keeps two deleted pods from returning',
   alert: 'QuorumLost',
+  headline: /No quorum.*cannot be created$/,
+  cause: 'pod-creation-failed',
+  actions: ['raise-quota'],
   async inject({ shell }) {
     await shell.run('kubectl create quota small --hard=pods=1; kubectl delete pod db-1 db-2');
-    const act = () => shell.run(`kubectl patch quota small -p '{"spec":{"hard":{"pods":3}}}'`);
-    return {
-      firstLine: /No quorum.*cannot be created$/,
-      cause: 'pod-creation-failed',
-      prose: { says: /quota: small.*Change the pod template, or the quota/, act },
-    };
+    return { kept: 'db-0' };
   },
 };
-
-export function runRedisCli(
-  { shell, servers }: Deployment,
-  args: string,
-  pod = 'db-0',
-): Promise<string> {
-  const address = servers.addresses.get(pod) ?? assert.fail(`${pod} has no address`);
-  return shell.run(`REDISCLI_AUTH=${PASSWORD} redis-cli -e -h ${address} ${args}`);
-}
-
-/** The node's volumes are local folders, so a test reaches a pod's files without a copy of the pod. */
-export async function findVolumeFolder({ shell }: Deployment, pod: string): Promise<string> {
-  const volume = await shell.run(`kubectl get pvc data-${pod} -o jsonpath='{.spec.volumeName}'`);
-  return shell.run(`kubectl get pv ${volume} -o jsonpath='{.spec..path}'`);
-}
 
 /** The faults address db-0. A scale-down of the master could also lose writes before any repair has begun. */
 async function moveMasterToFirstPod(deployment: Deployment): Promise<void> {
@@ -120,36 +83,28 @@ async function moveMasterToFirstPod(deployment: Deployment): Promise<void> {
   await completeStep(deployment, 'assertSynced');
 }
 
-function expectRefusal(
-  reason: string,
-  says: RegExp,
-  act: () => Promise<unknown>,
-): ExpectedResponse {
+function expectRefusal(reason: string, action: string): Omit<Incident, 'title' | 'inject'> {
   return {
-    firstLine: new RegExp(`Writes are failing \\(${reason}\\)`),
+    alert: 'QuorumWritesFailing',
+    headline: new RegExp(`Writes are failing \\(${reason}\\)`),
     cause: 'server-rejects-work',
-    prose: { says, act },
+    actions: [action],
   };
 }
 
 const MEMORY_FULL: Incident = {
   title: 'the master reaches maxmemory',
-  alert: 'QuorumWritesFailing',
+  ...expectRefusal('memory-full', 'raise-maxmemory'),
   async inject(deployment) {
     await runRedisCli(deployment, 'config set maxmemory 100kb');
-    return expectRefusal('memory-full', /raise maxmemory/, () =>
-      runRedisCli(deployment, 'config set maxmemory 100mb'),
-    );
+    return { kept: 'db-0' };
   },
 };
 
 const SAVE_FAILED: Incident = {
   title: 'the master may not write to its volume',
-  alert: 'QuorumWritesFailing',
+  ...expectRefusal('save-failed', 'correct-permissions'),
   async inject(deployment) {
-    const { run } = deployment.shell;
-    const folder = await findVolumeFolder(deployment, 'db-0');
-    const setMode = (mode: string) => run(`chmod ${mode} '${folder}'`);
     // Such a master also rejects PING, so the Sentinels would otherwise end the outage before it pages.
     for (const pod of deployment.pods)
       await runRedisCli(
@@ -157,36 +112,27 @@ const SAVE_FAILED: Incident = {
         '-p 26379 sentinel set mymaster down-after-milliseconds 600000',
         pod,
       );
-    await setMode('a-w');
+    await deployment.shell.run(`chmod a-w '${await findVolumeFolder(deployment, 'db-0')}'`);
     await runRedisCli(deployment, "config set save '5 1'");
-    return expectRefusal('save-failed', /correct its permissions/, () => setMode('a+w'));
+    return { kept: 'db-0' };
   },
 };
 
 const REPLICA_FROZEN: Incident = {
   title: 'a replica that min-replicas-to-write needs is frozen',
-  alert: 'QuorumWritesFailing',
+  ...expectRefusal('replicas-missing', 'restart-silent-replicas'),
   async inject(deployment) {
     const faults = await startFaultInjector();
-    const signal = (name: 'STOP' | 'CONT') =>
-      faults.signal(deployment.namespace, 'db-2', 'redis', name);
     await runRedisCli(deployment, 'config set min-replicas-to-write 2');
-    await signal('STOP');
-    return expectRefusal('replicas-missing', /start or repair the replicas/, () => signal('CONT'));
+    await faults.signal(deployment.namespace, 'db-2', 'redis', 'STOP');
+    return { kept: 'db-0' };
   },
 };
 
-/** The client keeps writing although the remedy says to stop it, which can only lose more writes. */
 const MASTER_LEFT_ALONE: Incident = {
   ...SCALED_TO_ONE,
-  async inject(deployment) {
-    const act = () => runRedisCli(deployment, '--rdb backup.rdb');
-    return {
-      ...(await SCALED_TO_ONE.inject(deployment)),
-      cause: 'accepts-writes-alone',
-      prose: { says: /back up this server's data/, act },
-    };
-  },
+  cause: 'accepts-writes-alone',
+  actions: ['back-up-lone-writer'],
 };
 
 const REDIS = { setup: 'redis-sentinel', prepare: moveMasterToFirstPod } as const;

@@ -1,104 +1,113 @@
-// Does what the person on call does: runs the page's command, and then the repair that it prints.
+// Does what the person on call does: runs the page's command, and then only the steps that it prints.
 import assert from 'node:assert/strict';
 import type { Shell } from '../harness/shell.ts';
+import type { ActionInput, Outcome } from './actions/action.ts';
+import { findActions, isCheck, type RequestedAction } from './actions/index.ts';
+import { type PrintedStep, parseScreen, type Screen } from './screen.ts';
 
-/** What the screen of `diagnose` must say, and how to carry out the steps that precede or replace its commands. */
-export interface ExpectedResponse {
-  readonly firstLine: RegExp;
-  readonly cause: string;
-  readonly prose?: { readonly says: RegExp; readonly act: () => Promise<unknown> };
-  /** If present, the responder keeps running `diagnose` and following its first cause until the ensemble is healthy. */
-  readonly steps?: readonly ProseStep[];
+/** Watches a response, and throws if it is wrong or unsafe. It cannot direct the responder. */
+export interface Observer {
+  onScreen(screen: Screen, exitCode: number | string): void;
+  beforeAction?(requested: RequestedAction): Promise<void>;
 }
 
-/** A step that a remedy describes in words. `act` gets the groups of `says`, such as the names of pods. */
-export interface ProseStep {
-  readonly says: RegExp;
-  readonly act: (...groups: string[]) => Promise<unknown>;
+export interface Responder {
+  /** Runs `diagnose` once, and follows the steps of its first cause. */
+  followScreen(): Promise<Outcome | 'healthy'>;
+  /** Follows one screen after the other, until the ensemble is healthy or a step says to stop. */
+  followUntilDone(): Promise<'healthy' | 'stop'>;
 }
 
-const REPAIR_WITHIN_MS = 300_000;
+const REPAIR_WITHIN_MS = 420_000;
+/** A member that is starting can show a cause whose steps have become unnecessary before anybody has read them. */
+const UNKNOWN_STEP_LASTS_MS = 45_000;
+/** The steps after this one are an alternative to it, and they have commands. */
+const REPLACEABLE_STEP = /Or revert the change that \S+ shows, as follows\.$/;
+const DEFERRED_STEP = /^When diagnose reports a healthy ensemble/;
 
-/** A printed command has a line of its own, in the column of the remedy. */
-const PRINTED_COMMAND = /^ {10}(kubectl (?:scale|patch|rollout|delete) .*)$/gm;
+export function createResponder(shell: Shell, page: string, observer: Observer): Responder {
+  let command =
+    /Run "(quorum-probe [^"]+)"/.exec(page)?.[1] ?? assert.fail(`the page has no command: ${page}`);
+  const deferred = new Set<string>();
+  const unknownSinceMs = new Map<string, number>();
+  let hasFollowedRepair = false;
 
-function listPrintedCommands(text: string): string[] {
-  return [...text.matchAll(PRINTED_COMMAND)].map(([, command = '']) => command);
-}
-
-/** The first diagnosis is not repeated, because a responder acts on the first screen. */
-export async function respondToPage(
-  shell: Shell,
-  description: string,
-  { firstLine, cause, prose, steps }: ExpectedResponse,
-): Promise<void> {
-  const command = /Run "(quorum-probe [^"]+)"/.exec(description)?.[1];
-  assert.ok(command !== undefined, `the page has no command: ${description}`);
-  const screen = await readScreen(shell, command);
-  assert.equal(screen.code, 1);
-  assert.match(screen.summary, firstLine);
-  assert.equal(screen.firstCause.split(' ', 1)[0], cause);
-  if (prose !== undefined) {
-    assert.match(screen.firstCause, prose.says);
-    await prose.act();
+  async function runCommand(line: string): Promise<void> {
+    console.log(`$ ${line}`);
+    await shell.run(line);
   }
-  const hasActed = await followFirstCause(shell, screen, steps ?? []);
-  assert.ok(hasActed || prose !== undefined, 'the remedy has no command and no known step');
-  if (steps !== undefined) await followUntilHealthy(shell, command, steps);
-}
 
-interface Screen {
-  readonly code: number | string;
-  readonly summary: string;
-  /** The text of the first cause, as one line. */
-  readonly firstCause: string;
-  readonly commands: readonly string[];
-}
+  async function followStep(
+    step: PrintedStep,
+    context: Pick<ActionInput, 'headline' | 'summary'>,
+  ): Promise<Outcome> {
+    if (DEFERRED_STEP.test(step.text)) {
+      for (const line of step.commands) deferred.add(line);
+      return 'continue';
+    }
+    for (const line of step.commands) await runCommand(line);
+    for (const requested of step.commands.length > 0
+      ? []
+      : findActions(step.text, context.summary)) {
+      console.log(`> ${requested.action.name} ${requested.pods.join(' ')}`);
+      await observer.beforeAction?.(requested);
+      const outcome =
+        (await requested.action.run({ shell, ...context, ...requested })) ?? 'continue';
+      if (outcome !== 'continue') return outcome;
+    }
+    return 'continue';
+  }
 
-async function readScreen(shell: Shell, command: string): Promise<Screen> {
-  const { code, output } = await shell.attempt(command);
-  console.log(`$ ${command}\n${output}`);
-  // Observations can precede the first cause.
-  const blocks = output.split('\n\n').filter((block) => !block.startsWith('Cause unknown.'));
-  const [summary = '', first = '', ...rest] = blocks;
-  assert.deepEqual(rest.flatMap(listPrintedCommands), [], 'only the first cause has commands');
-  return {
-    code,
-    summary,
-    firstCause: first.replace(/\s+/g, ' '),
-    commands: listPrintedCommands(first),
-  };
-}
-
-/** Runs the printed commands, or else the steps that the remedy describes. Returns false if there are neither. */
-async function followFirstCause(
-  shell: Shell,
-  { firstCause, commands }: Screen,
-  steps: readonly ProseStep[],
-): Promise<boolean> {
-  for (const repair of commands) await shell.run(repair);
-  if (commands.length > 0) return true;
-  const described = steps.filter(({ says }) => says.test(firstCause));
-  for (const { says, act } of described) await act(...(says.exec(firstCause) ?? []).slice(1));
-  return described.length > 0;
-}
-
-/** The responder does not pause between two diagnoses, so the advice must also be safe while a member starts. */
-async function followUntilHealthy(
-  shell: Shell,
-  command: string,
-  steps: readonly ProseStep[],
-): Promise<void> {
-  const deadlineMs = performance.now() + REPAIR_WITHIN_MS;
-  for (;;) {
-    const screen = await readScreen(shell, command);
-    if (screen.code === 0) return;
-    // The latest change to the template is now the responder's own repair.
-    assert.doesNotMatch(screen.commands.join('\n'), /rollout undo/, 'the advice undoes the repair');
+  /** Fails at once on the screen of the first repair, and later if the step is still printed after a while. */
+  function rejectUnknownStep({ text }: PrintedStep): void {
+    const sinceMs = unknownSinceMs.get(text) ?? performance.now();
+    unknownSinceMs.set(text, sinceMs);
     assert.ok(
-      performance.now() < deadlineMs,
-      `the advice has not ended the outage: ${screen.summary}`,
+      hasFollowedRepair && performance.now() - sinceMs < UNKNOWN_STEP_LASTS_MS,
+      `the responder cannot carry out this step: ${text}`,
     );
-    await followFirstCause(shell, screen, steps);
   }
+
+  async function followScreen(): Promise<Outcome | 'healthy'> {
+    const { code, output } = await shell.attempt(command);
+    console.log(`$ ${command}\n${output}`);
+    const screen = parseScreen(output);
+    observer.onScreen(screen, code);
+    if (code === 0) return 'healthy';
+    const [cause] = screen.causes;
+    if (cause === undefined) return 'diagnose-again';
+    const steps = cause.steps.filter(({ text }) => !REPLACEABLE_STEP.test(text));
+    const next = steps[0]?.commands.find((line) => line.startsWith('quorum-probe diagnose '));
+    if (next !== undefined) {
+      command = next;
+      return 'diagnose-again';
+    }
+    const unknown = steps.find(isUnknown);
+    if (unknown !== undefined) {
+      rejectUnknownStep(unknown);
+      return 'diagnose-again';
+    }
+    hasFollowedRepair = true;
+    for (const step of steps) {
+      const outcome = await followStep(step, { headline: screen.headline, summary: cause.summary });
+      if (outcome !== 'continue') return outcome;
+    }
+    return 'continue';
+  }
+
+  /** The responder does not pause between two diagnoses, so the advice must also be safe while a member starts. */
+  async function followUntilDone(): Promise<'healthy' | 'stop'> {
+    for (const endMs = performance.now() + REPAIR_WITHIN_MS; performance.now() < endMs; ) {
+      const outcome = await followScreen();
+      if (outcome === 'healthy') for (const line of deferred) await runCommand(line);
+      if (outcome === 'healthy' || outcome === 'stop') return outcome;
+    }
+    return assert.fail('the advice has not ended the outage');
+  }
+
+  return { followScreen, followUntilDone };
+}
+
+function isUnknown({ text, commands }: PrintedStep): boolean {
+  return commands.length === 0 && findActions(text).length === 0 && !isCheck(text);
 }

@@ -1,0 +1,104 @@
+import assert from 'node:assert/strict';
+import { eventually } from '../../../support/eventually.ts';
+import type { Shell } from '../../harness/shell.ts';
+import { findOwner, listMembers, locateOnNode, lookUpPod } from '../lookups.ts';
+import { type Action, matchSentence } from './action.ts';
+
+const EXCEEDED_QUOTA = /exceeded quota: ([\w-]+), requested: (\w+)=\d+, .*?limited: \2=(\d+)/;
+const HEAP_SIZE = /(?<=-Xmx)\d+/;
+/** No step says how much is enough, so a limit is raised generously. */
+const RAISE_FACTOR = 10;
+
+function listAddresses(text: string): string[] {
+  return text.match(/\b\d+(?:\.\d+){3}\b(?! now)/g) ?? [];
+}
+
+/** Returns true if the pod has a connection, or a connection attempt, to one of the addresses. */
+async function usesAddress(
+  shell: Shell,
+  pod: string,
+  addresses: readonly string[],
+): Promise<boolean> {
+  const { output } = await shell.attempt(`kubectl exec ${pod} -- cat /proc/net/tcp /proc/net/tcp6`);
+  return addresses.some((address) => {
+    const hex = Buffer.from(address.split('.').map(Number).reverse()).toString('hex');
+    return new RegExp(`${hex}:\\w{4} 0[12] `, 'i').test(output);
+  });
+}
+
+async function isStoredOnVolume(
+  shell: Shell,
+  pod: string,
+  addresses: readonly string[],
+): Promise<boolean> {
+  const folder = await locateOnNode(shell, await lookUpPod(shell, pod));
+  const patterns = addresses.map((address) => `-e ${address}:`).join(' ');
+  return (await shell.attempt(`grep -rqF ${patterns} ${folder}`)).code === 0;
+}
+
+export const POD_ACTIONS: readonly Action[] = [
+  {
+    name: 'restart-pods',
+    says: matchSentence(/(?:If the server does not recover, delete the pod|Restart only) PODS/),
+    async run({ shell, pods }) {
+      for (const pod of pods) await shell.run(`kubectl delete pod ${pod}`);
+    },
+  },
+  {
+    name: 'compare-addresses',
+    says: /Compare the addresses with the output of kubectl get pod -o wide/,
+    async run({ shell, summary }) {
+      const current = (await listMembers(shell)).map(({ status }) => status.podIP);
+      return listAddresses(summary).some((address) => current.includes(address))
+        ? 'diagnose-again'
+        : 'continue';
+    },
+  },
+  {
+    name: 'restart-server-with-old-address',
+    says: /keeps using an old address that is not stored on its volume.*restart only that server/,
+    async run({ shell, pods: [pod = ''], summary }) {
+      const addresses = listAddresses(summary);
+      if (await isStoredOnVolume(shell, pod, addresses)) return;
+      await eventually({
+        what: `${pod} gives up the old addresses`,
+        withinMs: 60_000,
+        pollMs: 3_000,
+        check: async () => !(await usesAddress(shell, pod, addresses)) || null,
+      }).catch(() => shell.run(`kubectl delete pod ${pod}`));
+    },
+  },
+  // A pod that exists returns by itself, and the controller creates a missing one.
+  {
+    name: 'bring-back-members',
+    says: matchSentence(/(?:[Bb]ring back|^Let) PODS/),
+    run: () => Promise.resolve('diagnose-again'),
+  },
+  {
+    name: 'raise-quota',
+    says: /Change the pod template, or the quota/,
+    async run({ shell }) {
+      const events = await shell.run('kubectl get events --field-selector reason=FailedCreate');
+      const [, quota, resource = '', limit] =
+        EXCEEDED_QUOTA.exec(events) ?? assert.fail(`no event names a quota: ${events}`);
+      const spec = { hard: { [resource]: RAISE_FACTOR * Number(limit) } };
+      await shell.run(`kubectl patch quota ${quota} -p '${JSON.stringify({ spec })}'`);
+    },
+  },
+  {
+    name: 'raise-heap',
+    says: /raise the heap size \(-Xmx\)/,
+    async run({ shell, pods: [name] }) {
+      const pod = name === undefined ? (await listMembers(shell))[0] : await lookUpPod(shell, name);
+      assert.ok(pod !== undefined, 'there is no pod');
+      const [container] = pod.spec.containers;
+      const variable = container.env.find(({ value = '' }) => HEAP_SIZE.test(value));
+      const raised =
+        variable?.value?.replace(HEAP_SIZE, (size) => String(RAISE_FACTOR * Number(size))) ??
+        assert.fail('no variable sets -Xmx');
+      await shell.run(
+        `kubectl set env statefulset/${findOwner(pod)} -c ${container.name} ${variable?.name}='${raised}'`,
+      );
+    },
+  },
+];

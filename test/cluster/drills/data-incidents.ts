@@ -1,0 +1,255 @@
+// Incidents in which members lose their data, so that the repair empties them or accepts a loss.
+import assert from 'node:assert/strict';
+import { TARGET } from '../acceptance/deployment.ts';
+import { startFaultInjector } from '../harness/fault-injector.ts';
+import {
+  damageRecord,
+  deleteClaims,
+  mapReplicas,
+  runRedisCli,
+  type StoredRecord,
+} from './faults.ts';
+import type { Drill, Incident, LoadedDeployment } from './incident.ts';
+
+const DAMAGED = ['db-0', 'db-1'];
+const SURVIVOR = 'db-2';
+const BEHIND = ', and the survivor is behind';
+
+/** The writer's keys start with a UUID. */
+const WRITTEN_KEY = /[0-9a-f]{8}-[0-9a-f]{4}-4/;
+
+/** Lets the other members commit writes without the survivor before the fault occurs. */
+async function leaveSurvivorBehind<Result>(
+  { namespace, waitForWrites }: LoadedDeployment,
+  inject: () => Promise<Result>,
+): Promise<Result> {
+  const heal = await (await startFaultInjector()).isolate(namespace, SURVIVOR, 'exceptDns');
+  await waitForWrites();
+  return inject().finally(heal);
+}
+
+/** Returns a function that undoes the damage. */
+async function damageLogs(deployment: LoadedDeployment, record: StoredRecord) {
+  const restartPods = () => deployment.shell.run(`kubectl delete pod ${DAMAGED.join(' ')}`);
+  const repairs = await Promise.all(DAMAGED.map((pod) => damageRecord(deployment, pod, record)));
+  await deployment.withoutWrites(restartPods);
+  return async () => {
+    for (const repair of repairs) repair();
+    await restartPods();
+  };
+}
+
+/** Returns the incident with a survivor that is current, and the one with a survivor that is behind. */
+function defineCorruptLogs(
+  expected: Pick<Incident, 'title' | 'headline' | 'cause'>,
+  record: StoredRecord,
+  comparison: string,
+  repair: readonly string[],
+): Incident[] {
+  const common = { ...expected, alert: 'QuorumLost' } as const;
+  const fault = { damaged: DAMAGED, kept: SURVIVOR };
+  return [
+    {
+      ...common,
+      actions: ['back-up-kept-members', comparison, ...repair],
+      async inject(deployment) {
+        await damageLogs(deployment, record);
+        return fault;
+      },
+    },
+    {
+      ...common,
+      title: `${expected.title}${BEHIND}`,
+      isSurvivorBehind: true,
+      actions: [comparison],
+      async inject(deployment) {
+        const undo = await leaveSurvivorBehind(deployment, () => damageLogs(deployment, record));
+        return { ...fault, undo };
+      },
+    },
+  ];
+}
+
+const TWO_CORRUPT_LOGS = defineCorruptLogs(
+  {
+    title: 'two transaction logs are corrupt',
+    headline: /No quorum.*the transaction log is corrupt/,
+    cause: 'corrupt-transaction-log',
+  },
+  { folder: 'version-2', name: /^log\./, record: WRITTEN_KEY },
+  'compare-zxids',
+  ['move-version-2', 'move-version-2'],
+);
+
+const TWO_CORRUPT_WALS = defineCorruptLogs(
+  {
+    title: 'two write-ahead logs are corrupt',
+    headline: /No quorum.*the data directory is corrupt/,
+    cause: 'corrupt-data',
+  },
+  { folder: 'etcd/member/wal', name: /\.wal$/, record: WRITTEN_KEY },
+  'compare-revisions',
+  ['move-data-directory', 'register-member'],
+);
+
+/** Returns the incident in which both volumes are gone, and the one in which only db-1's has the newest writes. */
+function defineLostClaims(
+  expected: Pick<Incident, 'title' | 'headline' | 'cause' | 'actions'>,
+  prepare?: (deployment: LoadedDeployment) => Promise<unknown>,
+): Incident[] {
+  const common = { ...expected, alert: 'QuorumLost' } as const;
+  return [
+    {
+      ...common,
+      async inject(deployment) {
+        await prepare?.(deployment);
+        await deployment.withoutWrites(() => deleteClaims(deployment, DAMAGED));
+        return { damaged: DAMAGED, kept: SURVIVOR };
+      },
+    },
+    {
+      ...common,
+      title: `${expected.title}${BEHIND} a retained volume`,
+      isSurvivorBehind: true,
+      actions: ['restore-original-volumes'],
+      async inject(deployment) {
+        await prepare?.(deployment);
+        await leaveSurvivorBehind(deployment, () => deleteClaims(deployment, DAMAGED, ['db-1']));
+        return { damaged: ['db-0'], kept: SURVIVOR };
+      },
+    },
+  ];
+}
+
+const TWO_DELETED_CLAIMS = defineLostClaims({
+  title: 'two claims are deleted',
+  headline: /No quorum.*the member lost its data/,
+  cause: 'member-data-lost',
+  actions: ['back-up-kept-members', 'move-data-directory', 'register-member'],
+});
+
+const TWO_PENDING_CLAIMS = defineLostClaims(
+  {
+    title: 'two new claims have a storage class that does not exist',
+    headline: /No quorum/,
+    cause: 'storage-class-missing',
+    actions: ['back-up-kept-members', 'bind-new-volume'],
+  },
+  // The claim templates of a StatefulSet are immutable.
+  ({ shell }) =>
+    shell.run(`
+      kubectl patch ${TARGET} --dry-run=client -o json --type=json -p '[{"op":"add","path":"/spec/volumeClaimTemplates/0/spec/storageClassName","value":"retired"}]' >set.json
+      kubectl delete ${TARGET} --cascade=orphan
+      kubectl create -f set.json`),
+);
+
+/** A repaired copy keeps every command before the damaged one. */
+const LAST_COMMAND = { folder: 'appendonlydir', name: /incr\.aof$/, record: /\*[^*]*$/ };
+
+async function damageMasters(
+  deployment: LoadedDeployment,
+  masters: readonly string[],
+): Promise<(() => void)[]> {
+  assert.equal(masters.length, 3);
+  const repairs: (() => void)[] = [];
+  await deployment.withoutWrites(async () => {
+    for (const pod of masters) repairs.push(await damageRecord(deployment, pod, LAST_COMMAND));
+    await Promise.all(masters.map((pod) => runRedisCli(deployment, 'shutdown', pod)));
+  });
+  return repairs;
+}
+
+const ALL_MASTERS_CORRUPT: Incident = {
+  title: 'the append-only files of all masters are corrupt',
+  alert: 'QuorumLost',
+  headline: /(?:No|lost) quorum.*the append-only file is corrupt/,
+  cause: 'corrupt-append-only-file',
+  actions: ['compare-append-only-files', 'promote-replica', 'move-append-only-files'],
+  async inject(deployment) {
+    const damaged = [...(await mapReplicas(deployment)).keys()];
+    await damageMasters(deployment, damaged);
+    return { damaged };
+  },
+};
+
+const ALL_REPLICAS_BEHIND: Incident = {
+  ...ALL_MASTERS_CORRUPT,
+  title: `${ALL_MASTERS_CORRUPT.title}, and their replicas are behind`,
+  isSurvivorBehind: true,
+  actions: ['compare-append-only-files'],
+  async inject(deployment) {
+    const replicas = await mapReplicas(deployment);
+    const sendToReplicas = async (args: string) => {
+      for (const pod of replicas.values()) await runRedisCli(deployment, args, pod);
+    };
+    // Redis itself would promote a replica that has been behind for only a short time.
+    await sendToReplicas('config set masteruser nobody cluster-replica-no-failover yes');
+    await sendToReplicas('client kill type master');
+    await deployment.waitForWrites();
+    const damaged = [...replicas.keys()];
+    const repairs = await damageMasters(deployment, damaged);
+    return {
+      damaged,
+      async undo() {
+        for (const repair of repairs) repair();
+        await sendToReplicas("config set masteruser ''");
+      },
+    };
+  },
+};
+
+function defineLostShard(
+  isRetained: boolean,
+): Pick<Incident, 'alert' | 'headline' | 'cause' | 'inject'> {
+  return {
+    alert: 'QuorumWritesFailing',
+    headline: /Writes are failing \(shard-unavailable\)/,
+    cause: 'server-rejects-work',
+    async inject(deployment) {
+      const [[master, replica] = assert.fail('no master has a replica')] =
+        await mapReplicas(deployment);
+      if (isRetained) {
+        await runRedisCli(deployment, 'config set masteruser nobody', replica);
+        await runRedisCli(deployment, 'client kill type master', replica);
+        await deployment.waitForWrites();
+      }
+      const shard = [master, replica];
+      await deleteClaims(deployment, shard, isRetained ? shard : []);
+    },
+  };
+}
+
+const SHARD_LOST: Incident = {
+  title: 'a master and its replica lose their volumes',
+  ...defineLostShard(false),
+  actions: [
+    'restore-original-volumes',
+    'forget-failed-nodes',
+    'assign-lost-slots',
+    'replicate-new-master',
+  ],
+  destroysOneLane: true,
+};
+
+const SHARD_RETAINED: Incident = {
+  title: 'a master and its replica lose their claims, and the retained replica is behind',
+  ...defineLostShard(true),
+  isSurvivorBehind: true,
+  actions: ['restore-original-volumes'],
+};
+
+/** Each incident gets its own installation, because a repair changes the template or the volumes. */
+function installForEach(setup: Drill['setup'], incidents: readonly Incident[]): Drill[] {
+  return incidents.map((incident) => ({ setup, stage: 'created', incidents: [incident] }));
+}
+
+export const DATA_DRILLS: readonly Drill[] = [
+  ...installForEach('zookeeper', [...TWO_CORRUPT_LOGS, ...TWO_PENDING_CLAIMS]),
+  ...installForEach('etcd', [...TWO_CORRUPT_WALS, ...TWO_DELETED_CLAIMS]),
+  ...installForEach('redis-cluster', [
+    ALL_MASTERS_CORRUPT,
+    ALL_REPLICAS_BEHIND,
+    SHARD_LOST,
+    SHARD_RETAINED,
+  ]),
+];

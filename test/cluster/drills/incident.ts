@@ -1,0 +1,53 @@
+import type { Deployment } from '../acceptance/deployment.ts';
+
+/** A deployment while a client writes to it. */
+export interface LoadedDeployment extends Deployment {
+  /** Waits until the servers have acknowledged further writes. */
+  waitForWrites(): Promise<void>;
+  /** Holds the writes during an operation, so that no member is ahead of another by chance. */
+  withoutWrites(operate: () => Promise<unknown>): Promise<void>;
+}
+
+/** The state that a fault has left. */
+export interface Fault {
+  /** The members that have lost their data. The responder may empty no other. */
+  readonly damaged?: readonly string[];
+  /** The member with the last copy. It must keep running until writes return. */
+  readonly kept?: string;
+  /** Is called with the name of each action before the responder runs it. */
+  readonly onAction?: (name: string) => void;
+  /** If present, the advice must say to stop. The drill then undoes the damage, and reads all writes back. */
+  readonly undo?: () => Promise<unknown>;
+}
+
+/** A fault, and what the page, the advice and the response must then be. The responder sees none of it. */
+export interface Incident {
+  readonly title: string;
+  readonly alert: 'QuorumLost' | 'QuorumWritesFailing';
+  readonly pageWithinMs?: number;
+  readonly headline: RegExp;
+  /** The code of the first cause on the first screen. */
+  readonly cause: string;
+  /** The actions that the advice must lead to, in this order. Others may lie between them. */
+  readonly actions?: readonly string[];
+  /** True if the surviving member lacks writes that another volume still has. */
+  readonly isSurvivorBehind?: true;
+  /** True if the fault itself destroys the earlier writes of one lane. */
+  readonly destroysOneLane?: true;
+  readonly inject: (deployment: LoadedDeployment) => Promise<Fault | undefined>;
+}
+
+/** Incidents that follow each other on one installation. */
+export interface Drill {
+  readonly setup: 'zookeeper' | 'redis-sentinel' | 'redis-cluster' | 'etcd';
+  /**
+   * `created` means that the pods have had the sidecar since their first start. `upgraded` means that a
+   * harmless change of the pod template has just been rolled out.
+   */
+  readonly stage: 'created' | 'installed' | 'upgraded';
+  readonly editManifest?: (manifest: string) => string;
+  /** Further flags of `inject` for the stage `created`. */
+  readonly injectFlags?: string;
+  readonly prepare?: (deployment: Deployment) => Promise<void>;
+  readonly incidents: readonly Incident[];
+}
