@@ -27,6 +27,12 @@ export const RESTORE_QUORUM_FIRST = createStep(
 const RETURN_EVERY_MEMBER =
   'Bring back every stopped member with its volume, because an undamaged copy need not have the newest writes.';
 
+/** Covers all affected members, because one that starts empty can form a quorum that overrules another's volume. */
+export const RETURN_VOLUMES = createStep(
+  'return-members',
+  'Look for the original volume of {pods} (kubectl get pv), because it may have writes that no running member has. If one still exists, give it back to its claim, skip the next steps, and run diagnose again.',
+);
+
 export function listRebuildSteps({ before, quorumCheck, repair, recovery }: Rebuild): Step[] {
   const guide = recovery === undefined ? [] : [createStep('follow-guide', recovery)];
   return [

@@ -1,5 +1,5 @@
 import type { LogRules } from '../../model/log-schema.ts';
-import { RESTORE_QUORUM_FIRST } from '../../problems/rebuild.ts';
+import { RESTORE_QUORUM_FIRST, RETURN_VOLUMES } from '../../problems/rebuild.ts';
 import {
   addRequirement,
   createStep,
@@ -46,12 +46,6 @@ const REJOIN: Steps = [
 const COMPARE_REVISIONS = createStep(
   'compare',
   `Copy member/snap/db of {pods}, and run etcdutl snapshot status on each copy (etcdctl before 3.5). Compare the revision with that of the intact member. If a copy has a higher revision, stop here: it has writes that the intact member lacks, so empty no member, and follow etcd's disaster recovery with that copy (${GUIDES.etcdRecovery}).`,
-  { requires: ['no-quorum'] },
-);
-
-const RETURN_VOLUME = createStep(
-  'return-members',
-  'If the original volume of {pod} still exists, give it back to its claim instead, because it may have the newest writes.',
   { requires: ['no-quorum'] },
 );
 
@@ -131,7 +125,7 @@ export const ETCD_LOG_RULES: LogRules = {
       pattern: /has already been bootstrapped|tocommit\(\d+\) is out of range/.source,
       title: 'the member lost its data',
       cause: 'The cluster knows this member, but its data directory is empty or outdated.',
-      ...defineReplacement([RETURN_VOLUME]),
+      ...defineReplacement(addRequirement('no-quorum', [RETURN_VOLUMES])),
     },
     {
       code: 'corrupt-data',

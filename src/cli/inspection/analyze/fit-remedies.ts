@@ -1,6 +1,6 @@
 /** Describes the ensemble's state for `selectSteps`, which then fits the remedy of each cause to it. */
 import { getProblemDefinition, hasTrait } from '../../../problems/findings.ts';
-import { listRebuildSteps } from '../../../problems/rebuild.ts';
+import { listRebuildSteps, RETURN_VOLUMES } from '../../../problems/rebuild.ts';
 import { referToProcedure } from '../../../problems/remedy.ts';
 import type { ClusterState, RollingUpdate } from '../../../problems/repair-state.ts';
 import { selectSteps } from '../../../problems/select-steps.ts';
@@ -105,15 +105,11 @@ function limitNewVolumes(
     return [createStep('return-members', text, { pods }), ...usual];
   }
   const checks = usual.filter((step) => getEffect(step) === 'none');
-  const original = createStep(
-    'return-members',
-    'Give the claim of {pod} its original volume if that still exists.',
-  );
   if (!canStartEmpty) {
     const text = `Give no member a new volume without a quorum, because an empty member may not replace a lost voter. If the volume is gone, ${referToProcedure(profile.advice.recoveryGuide)}.`;
-    return [...listRebuildSteps({}), ...checks, original, createStep('follow-guide', text)];
+    return [...listRebuildSteps({}), ...checks, RETURN_VOLUMES, createStep('follow-guide', text)];
   }
-  return listRebuildSteps({ repair: [...checks, original, BIND_NEW_VOLUME] });
+  return listRebuildSteps({ repair: [...checks, RETURN_VOLUMES, BIND_NEW_VOLUME] });
 }
 
 export const BIND_NEW_VOLUME = createStep(
