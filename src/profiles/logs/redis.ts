@@ -37,14 +37,20 @@ function listResyncSteps(files: string, otherwise = ''): Step[] {
 }
 
 /** Nothing can read a damaged RDB file, so nothing shows whether a replica is current enough to be promoted. */
-function defineResync(files: string) {
+function defineResync(files: string, ...checks: Step[]) {
   const otherwise = ` If {pod} is still the master, back up its replicas, and promote none that may be behind. ${RESTORE_DATA}`;
   return defineRebuild({
     quorumCheck: QUORUM_CHECK,
-    repair: listResyncSteps(files, otherwise),
+    repair: [...checks, ...listResyncSteps(files, otherwise)],
     recovery: RESTORE_DATA,
   });
 }
+
+/** The commands after a damaged base file are still readable, and Redis may have promoted a replica that lacks them. */
+const COMPARE_LAST_COMMANDS = createStep(
+  'compare',
+  `If {pod} was a master, read the last commands in its incr.aof file, and check that the replica has those writes. If it lacks them, stop here: empty no member, and follow Redis' guide to persistence (${GUIDES.redisPersistence}).`,
+);
 
 /** Redis does not promote a replica that is too far behind, and a manual failover skips that check. */
 const PROMOTE_REPLICA: Steps = [
@@ -186,7 +192,7 @@ export const REDIS_LOG_RULES: LogRules = {
       title: 'the base of the append-only file is corrupt',
       cause:
         'The RDB part of the append-only files is truncated or damaged. The server does not load dump.rdb.',
-      ...defineResync('all append-only files (appendonlydir)'),
+      ...defineResync('all append-only files (appendonlydir)', COMPARE_LAST_COMMANDS),
     },
     {
       code: 'corrupt-append-only-file',

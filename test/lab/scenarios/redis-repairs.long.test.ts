@@ -155,6 +155,32 @@ async function compareCopy(remedy: string, damaged: Member, replica: Member): Pr
   }
 }
 
+/** Writes all keys, of which the replicas get only the first ten. */
+async function leaveBehind(master: Member, replicas: readonly Member[]): Promise<void> {
+  await writeKeys(master, KEYS.slice(0, 10), replicas.length);
+  for (const replica of replicas)
+    await send(replica, 'CONFIG SET masteruser nobody masterauth wrong', 'CLIENT KILL TYPE master');
+  await writeKeys(master, KEYS.slice(10), 0);
+}
+
+async function damageBaseFile(ensemble: Ensemble): Promise<string> {
+  const master = getMember(ensemble, 0);
+  const files = await readdir(join(master.directory, 'appendonlydir'));
+  const file = `appendonlydir/${files.find((name) => name.endsWith('.base.rdb'))}`;
+  return damage(ensemble, master, { file, record: 'redis-bits', code: 'corrupt-append-only-base' });
+}
+
+/** Returns true if the replica has the last key that the damaged member has written after its base file. */
+async function hasLastWrite(remedy: string, damaged: Member, replica: Member): Promise<boolean> {
+  assert.match(
+    remedy,
+    /read the last commands in its incr\.aof file.*stop here.*Move all append-only files/,
+  );
+  const commands = await readFile(join(damaged.directory, LOG_FILE), 'utf8');
+  const key = commands.match(/^\{b\}\d+/gm)?.at(-1) ?? assert.fail('the file has no key');
+  return (await send(replica, 'KEYS *')).split('\n').includes(key);
+}
+
 /** Waits until CLUSTER NODES or SENTINEL MASTER shows that another member has replaced member 0. */
 function waitForNewMaster(ensemble: Ensemble): Promise<void> {
   const old = getMember(ensemble, 0).pod.address;
@@ -214,9 +240,7 @@ test('a replica that is behind is not promoted, and only the damaged write is lo
     'cluster-replica-no-failover yes',
   ]);
   const [master, replica] = [getMember(ensemble, 0), await findReplica(ensemble)];
-  await writeKeys(master, KEYS.slice(0, 10), 1);
-  await send(replica, 'CONFIG SET masteruser nobody masterauth wrong', 'CLIENT KILL TYPE master');
-  await writeKeys(master, KEYS.slice(10), 0);
+  await leaveBehind(master, [replica]);
   const remedy = await damageRecord(ensemble, '{b}99');
   assert.equal((await compareCopy(remedy, master, replica)).length, 89);
   assert.match(remedy, /promote and empty no member, and follow only Redis' own procedure/);
@@ -239,7 +263,22 @@ test('a damaged append-only file is replaced after the failover of Sentinel', {
   await resync(ensemble, 'appendonlydir');
 });
 
+test('a damaged append-only file is kept if Sentinel has promoted a replica that is behind', {
+  skip,
+}, async (t) => {
+  const ensemble = await startServers(t, 'redis-sentinel', APPEND_ONLY);
+  const [master = assert.fail(), ...replicas] = ensemble.members;
+  await leaveBehind(master, replicas);
+  const remedy = await damageRecord(ensemble, '{b}99');
+  await waitForNewMaster(ensemble);
+  assert.equal((await compareCopy(remedy, master, getMember(ensemble, 1))).length, 89);
+  assert.match(remedy, /stop here: promote and empty no member.*Move the append-only files/);
+});
+
 for (const profile of ['redis-cluster', 'redis-sentinel'] as const) {
+  const listReplicas = async (ensemble: Ensemble) =>
+    profile === 'redis-cluster' ? [await findReplica(ensemble)] : ensemble.members.slice(1);
+
   test(`${profile}: a damaged snapshot is replaced after the failover`, { skip }, async (t) => {
     const ensemble = await startServers(t, profile, ['rdbcompression no']);
     const master = getMember(ensemble, 0);
@@ -253,12 +292,28 @@ for (const profile of ['redis-cluster', 'redis-sentinel'] as const) {
   test(`${profile}: a damaged base file is replaced after the failover`, { skip }, async (t) => {
     const ensemble = await startServers(t, profile, APPEND_ONLY);
     const master = getMember(ensemble, 0);
-    await writeKeys(master, KEYS, profile === 'redis-cluster' ? 1 : 2);
-    const files = await readdir(join(master.directory, 'appendonlydir'));
-    const file = `appendonlydir/${files.find((name) => name.endsWith('.base.rdb'))}`;
-    const fault = { file, record: 'redis-bits', code: 'corrupt-append-only-base' };
-    assert.match(await damage(ensemble, master, fault), /move all append-only files/);
+    const replicas = await listReplicas(ensemble);
+    await writeKeys(master, KEYS, replicas.length);
+    const remedy = await damageBaseFile(ensemble);
+    assert.ok(await hasLastWrite(remedy, master, replicas[0] ?? assert.fail()));
     await resync(ensemble, 'appendonlydir');
+  });
+
+  test(`${profile}: the writes after a damaged base file are kept if the replica lacks them`, {
+    skip,
+  }, async (t) => {
+    const ensemble = await startServers(t, profile, APPEND_ONLY);
+    const master = getMember(ensemble, 0);
+    const replicas = await listReplicas(ensemble);
+    await leaveBehind(master, replicas);
+    const remedy = await damageBaseFile(ensemble);
+    await waitForNewMaster(ensemble);
+    assert.ok(!(await hasLastWrite(remedy, master, replicas[0] ?? assert.fail())));
+    const commands = await readFile(join(master.directory, LOG_FILE), 'utf8');
+    assert.deepEqual(
+      KEYS.filter((key) => !commands.includes(`${key}\r`)),
+      [],
+    );
   });
 }
 
