@@ -153,6 +153,7 @@ function decodeMember(
     revision: pod.revision,
     server: pod.server?.status ?? null,
     isStatusInconclusive,
+    wantsLogin: pod.statusGap?.kind === 'wants-credentials' && !pod.statusGap.isPodLoginMissing,
     firstDataReading: pod.srvr && readDataReading(convertSrvrToStatus(pod.srvr)),
     divergenceLine: pod.divergenceLine ?? null,
     isSurplus: pod.isSurplus,

@@ -34,6 +34,7 @@ import {
   type ParsedMemberData,
 } from './evaluate-member.ts';
 import { assessClusterState, fitRemedy } from './fit-remedies.ts';
+import { addLoginStep } from './login-step.ts';
 import { adaptMeshAdvice, describeMeshResources } from './mesh-advice.ts';
 import { listObservations } from './observations.ts';
 import { analyzeNetworkPaths } from './paths.ts';
@@ -152,7 +153,11 @@ export function analyzeEnsemble(evidence: ParsedEnsembleData): EnsembleAnalysis 
     .map((cause) => blamePolicyForRejection(cause, members, evidence))
     .map((cause) => blameSidecarForPendingPod(cause, members, evidence))
     .map((cause) => adaptMeshAdvice(cause, meshResources, context));
-  const causes = planRepair(ranked, context, evidence.changes, health);
+  const causes = addLoginStep(
+    planRepair(ranked, context, evidence.changes, health),
+    members,
+    evidence,
+  );
   const kinds = members.flatMap(({ report }) => report?.mesh.kind ?? []);
   if (meshResources?.isAmbient) kinds.push('istio-ambient');
   const summaryParts = summarizeDiagnosis({

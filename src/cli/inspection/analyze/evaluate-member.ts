@@ -74,6 +74,8 @@ export interface ParsedMemberData extends PodStatusSummary {
   readonly server: ServerStatus | null;
   /** True if `server` is null because of timeouts that a slow path to the pod may have caused. */
   readonly isStatusInconclusive: boolean;
+  /** True if `server` is null because the user has given no option for a login. */
+  readonly wantsLogin?: boolean;
   /** The reading in the first status response. `server` is the last response. */
   readonly firstDataReading: DataReading | null;
   /** The line in which the server logged that its data differs from the leader's. */

@@ -62,6 +62,19 @@ export function blocksWrites(code: string, member: EvaluatedMember): boolean {
   return member.sidecarState === undefined && member.probe?.dataServer?.role === 'primary';
 }
 
+/** Returns true if the cause reports a shard without a primary. Only the servers' status shows where its copies are. */
+export function reportsUnavailableShard(
+  { code, members: names }: DiagnosedProblem,
+  members: readonly EvaluatedMember[],
+): boolean {
+  return members.some(
+    (member) =>
+      names.includes(member.name) &&
+      blocksWrites(code, member) &&
+      getOutageReason(member) === 'shard-unavailable',
+  );
+}
+
 /** Returns true if the cause blocks writes, and the repair of another member would not end that. */
 export function isIndependentOutage(
   { code, members: names }: DiagnosedProblem,

@@ -226,6 +226,8 @@ const statusGap = z.strictObject({
   reason: printableTextSchema,
   /** Present if the server answered, and denied the configured login. */
   isLoginRejected: z.literal(true).optional(),
+  /** Present if `--pod-login` was set, but gave no login. */
+  isPodLoginMissing: z.literal(true).optional(),
   /** Present if the server does not listen on loopback, to which a port-forward connects. */
   isClosedOnLoopback: z.literal(true).optional(),
 });

@@ -289,6 +289,7 @@ function classifyStatusGap(
     kind: client === undefined ? 'wants-credentials' : 'rejected',
     reason: `${cause}; ${remedy ?? `if the server needs a login or TLS, ${SET_LOGIN}`}`,
     ...(isLoginRejected && { isLoginRejected }),
+    ...(client === undefined && remedy !== null && { isPodLoginMissing: true }),
   };
 }
 

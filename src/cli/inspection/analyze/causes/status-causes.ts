@@ -4,6 +4,10 @@ import { listCauseSteps } from '../../../../problems/cause-remedies.ts';
 import { formatFindingRemedy } from '../../../../problems/finding-remedies.ts';
 import { createStep } from '../../../../problems/steps.ts';
 import {
+  listShardReplacementSteps,
+  RESTORE_LOST_SHARDS,
+} from '../../../../profiles/redis-cluster.ts';
+import {
   areRivalWriters,
   findRivalWriters,
   readWriterClaim,
@@ -196,6 +200,7 @@ export function findUnassignedServers({ members }: AnalysisContext): DiagnosedPr
         cause: 'The pod is new, or it has lost the file that stores its identity.',
         steps: listCauseSteps('member-not-added'),
         evidence,
+        ...describeLostShards(unassigned, members),
       }),
     ];
   }
@@ -213,4 +218,41 @@ export function findUnassignedServers({ members }: AnalysisContext): DiagnosedPr
       evidence,
     }),
   ];
+}
+
+/** Replaces the advice for a new server if the `empty` servers are all that remains of a shard. */
+function describeLostShards(
+  empty: readonly EvaluatedMember[],
+  members: readonly EvaluatedMember[],
+): Partial<DiagnosedProblem> {
+  const others = members.filter((member) => !empty.includes(member));
+  const count = countLostShards(others, members.length);
+  if (count === 0) return {};
+  const names = empty.map(({ name }) => name);
+  const shards = count === 1 ? 'one shard' : `${count} shards`;
+  // A server that is cut off counts as failed too, and the steps would then give its slots away.
+  const isOnlyFault =
+    count === 1 && others.every(({ server }) => server?.refusal === 'shard-unavailable');
+  const replacement = listShardReplacementSteps(
+    names,
+    others.map(({ name }) => name),
+  );
+  return {
+    headline: `no pod has a copy of ${shards}, and ${joinWithAnd(names)} ${names.length === 1 ? 'is' : 'are'} empty`,
+    summary: `No copy of ${shards} remains in any pod. The server in ${joinWithAnd(names)} owns no hash slot and knows no node that owns one, and every other server holds another shard.`,
+    cause: 'Every pod of a shard has lost its volume. A restart or a failover does not help.',
+    steps: [...RESTORE_LOST_SHARDS, ...(isOnlyFault ? replacement : [])],
+  };
+}
+
+/**
+ * Counts the shards that every server in `holders` lists, but none of them holds. Returns 0 unless each of them has
+ * named its own shard, and the cluster has no more nodes than there are pods, so that no copy can be elsewhere.
+ */
+function countLostShards(holders: readonly EvaluatedMember[], podCount: number): number {
+  const held = new Set(holders.map(({ server }) => server?.replication?.group));
+  const lists = holders.map(({ server }) => server?.members ?? []);
+  if (held.has(undefined) || lists.some(({ length }) => length > podCount)) return 0;
+  const listedCount = Math.min(...lists.map((nodes) => nodes.filter(({ voter }) => voter).length));
+  return Math.max(0, listedCount - held.size);
 }
