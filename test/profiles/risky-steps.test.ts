@@ -1,13 +1,185 @@
 // A step that discards data, or that forces an election or a membership, may be printed only if a test runs it
-// on that system's real server. This file finds such steps by their words, so add the words of a new kind of step.
+// on that system's real server. The first tests walk the typed steps. The later ones search the untyped text and
+// the manuals by their words, so add the words of a new kind of step.
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { BIND_NEW_VOLUME } from '../../src/cli/inspection/analyze/fit-remedies.ts';
+import { getEffect, hasAction, joinSentences, type Steps } from '../../src/problems/steps.ts';
 import { PROFILES } from '../../src/profiles/index.ts';
 import { GUIDES } from '../../src/profiles/recovery-guides.ts';
+import { listShardReplacementSteps } from '../../src/profiles/redis-cluster.ts';
+import { findActions } from '../cluster/drills/actions/index.ts';
+import { DATA_DRILLS } from '../cluster/drills/data-incidents.ts';
+import { REMEDY_CATALOGUE } from '../problems/remedy-catalogue.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
+
+const REDIS_REPAIRS = 'test/lab/scenarios/redis-repairs.long.test.ts';
+const MOVED_PODS = 'test/lab/scenarios/redis-moved-pods.long.test.ts';
+
+/** The catalogue, and the steps that `diagnose` adds to a cause if its evidence allows them. */
+const REMEDIES: readonly { system: string; steps: Steps }[] = [
+  ...REMEDY_CATALOGUE,
+  ...[...PROFILES.values()].flatMap(({ name, advice }) =>
+    advice.discardData === undefined ? [] : { system: name, steps: [BIND_NEW_VOLUME] },
+  ),
+  { system: 'redis-cluster', steps: listShardReplacementSteps(['db-0', 'db-1'], ['db-2']) },
+];
+
+const DISCARDING_STEPS = REMEDIES.flatMap(({ system, steps }) =>
+  steps
+    .filter((step) => getEffect(step) === 'discards-data')
+    .map(({ text }) => ({ system, text: text.replace(/\{pods?\}/g, 'db-0') })),
+);
+type DiscardingStep = (typeof DISCARDING_STEPS)[number];
+
+/** A test outside the drills. Each title is a part of the title of a test in `file`. */
+interface OtherCase {
+  readonly step: RegExp;
+  readonly systems: readonly string[];
+  readonly file: string;
+  readonly title: string;
+  /** The test in which the copy that would remain is behind, or the reason why there is none. */
+  readonly behind: { readonly title: string } | { readonly reason: string };
+}
+
+const CHOSEN_COPY = { reason: 'The step leaves it to the reader to decide which copy to keep.' };
+
+const OTHER_CASES: readonly OtherCase[] = [
+  {
+    step: /CLUSTER FAILOVER FORCE/,
+    systems: ['redis-cluster'],
+    file: REDIS_REPAIRS,
+    title: 'replaces a damaged master if its replica is current',
+    behind: { title: 'a replica that is behind is not promoted' },
+  },
+  {
+    step: /With Sentinel, wait for its failover|^Move the append-only files/,
+    systems: ['redis-sentinel'],
+    file: REDIS_REPAIRS,
+    title: 'a damaged append-only file is replaced after the failover of Sentinel',
+    behind: {
+      title: 'a damaged append-only file is kept if Sentinel has promoted a replica that is behind',
+    },
+  },
+  {
+    step: /^Move dump\.rdb/,
+    systems: ['redis-cluster', 'redis-sentinel'],
+    file: REDIS_REPAIRS,
+    title: 'a damaged snapshot is replaced after the failover',
+    behind: { reason: 'No tool reads the writes of a damaged snapshot.' },
+  },
+  {
+    step: /^Move all append-only files/,
+    systems: ['redis-cluster', 'redis-sentinel'],
+    file: REDIS_REPAIRS,
+    title: 'a damaged base file is replaced after the failover',
+    behind: { title: 'the writes after a damaged base file are kept if the replica lacks them' },
+  },
+  {
+    step: /--cluster fix/,
+    systems: [''],
+    file: REDIS_REPAIRS,
+    title: '--cluster fix closes an open slot and keeps its keys',
+    behind: { reason: 'The command moves keys, and replaces no copy.' },
+  },
+  {
+    step: /CLUSTER REPLICATE MASTER-ID/,
+    systems: ['redis-cluster'],
+    file: MOVED_PODS,
+    title: "a replica in a Redis Cluster that dials its master's old address is repaired",
+    behind: CHOSEN_COPY,
+  },
+  {
+    step: /REPLICAOF ADDRESS PORT/,
+    systems: ['redis-sentinel'],
+    file: MOVED_PODS,
+    title: 'a replica beside a sentinel that dials an old address is repaired',
+    behind: CHOSEN_COPY,
+  },
+  {
+    step: /^If the majority has the data that you want to keep.*move version-2/,
+    systems: ['zookeeper'],
+    file: 'test/cluster/scenarios/rollout-faults.test.ts',
+    title: 'rollout does not let a member that ran standalone rejoin with its data',
+    behind: CHOSEN_COPY,
+  },
+  {
+    step: /ignorereplayerrors/,
+    systems: ['cassandra'],
+    file: 'test/lab/scenarios/cassandra-repair.fetched.test.ts',
+    title: 'the remedy for corrupt commit logs',
+    behind: { title: 'loses no write that a replica can still read' },
+  },
+];
+
+/** A drill fails unless the responder has run each action that its incident lists. */
+function isDrilled({ system, text }: DiscardingStep): boolean {
+  const names = findActions(text).map(({ action }) => action.name);
+  const incidents = DATA_DRILLS.flatMap((drill) => (drill.setup === system ? drill.incidents : []));
+  return incidents.some(
+    ({ cause, actions = [] }) =>
+      actions.some((name) => names.includes(name)) &&
+      incidents.some((other) => other.cause === cause && other.isSurvivorBehind),
+  );
+}
+
+function covers({ step, systems }: OtherCase, { system, text }: DiscardingStep): boolean {
+  return systems.includes(system) && step.test(text);
+}
+
+test('a drill or a lab case runs every step that discards data, also with a survivor that is behind', () => {
+  assert.ok(DISCARDING_STEPS.length > 20);
+  assert.deepEqual(
+    DISCARDING_STEPS.filter(
+      (step) => !isDrilled(step) && !OTHER_CASES.some((one) => covers(one, step)),
+    ),
+    [],
+    "run the step in a drill or a lab test, or link to the system's own procedure",
+  );
+});
+
+test('every listed case exists, and its step is still printed', () => {
+  for (const one of OTHER_CASES) {
+    assert.ok(
+      DISCARDING_STEPS.some((step) => covers(one, step)),
+      String(one.step),
+    );
+    for (const title of [one.title, ...('title' in one.behind ? [one.behind.title] : [])])
+      assert.ok(read(one.file).includes(title), `${one.file} no longer has "${title}"`);
+  }
+});
+
+test('a drill covers neither a new sentence nor the same sentence for another system', () => {
+  const text = 'Move the data directory of db-0 to a backup folder.';
+  assert.ok(isDrilled({ system: 'etcd', text }));
+  assert.ok(!isDrilled({ system: 'consul', text }));
+  assert.ok(!isDrilled({ system: 'etcd', text: 'Start db-0 with --force-new-cluster.' }));
+});
+
+test('no further file creates a step that discards data', () => {
+  const creating = listSourceFiles('src').filter((path) => TYPED_STEP.test(read(path)));
+  assert.deepEqual(
+    creating.filter((path) => !path.startsWith('src/profiles/logs/')).sort((a, b) => a.localeCompare(b)),
+    [
+      // The search by words covers the profile's text in this step.
+      'src/cli/inspection/analyze/causes/status-causes.ts',
+      'src/cli/inspection/analyze/fit-remedies.ts',
+      'src/problems/cause-remedies.ts',
+      'src/profiles/redis-cluster.ts',
+      'src/report/findings/divergence.ts',
+      'src/report/findings/stale-addresses.ts',
+      // This file converts the text of custom profiles and of earlier releases.
+      'src/report/text-remedies.ts',
+    ],
+    'add the steps of a new file to REMEDIES',
+  );
+});
+
+/** Matches the creation of a step that discards data, with its sentence if that follows directly. */
+const TYPED_STEP = /createStep\(\s*'(?:force|discard-data)',\s*(?:(['"`]).*\1)?/;
 
 const RISKY_STEP = new RegExp(
   [
@@ -38,45 +210,28 @@ interface TestedStep {
   readonly runBy: Readonly<Record<string, string>>;
 }
 
-const DRILLS = 'test/cluster/drills/majority-incidents.ts';
-const REDIS_REPAIRS = 'test/lab/scenarios/redis-repairs.long.test.ts';
+const DRILLS = 'test/cluster/drills/data-incidents.ts';
 
 const TESTED_STEPS: readonly TestedStep[] = [
   {
     step: /^move version-2/i,
-    printedIn: [
-      'src/profiles/zookeeper.ts',
-      'src/profiles/logs/zookeeper.ts',
-      'runbook: data-diverged',
-      'runbook: ran-standalone',
-    ],
+    printedIn: ['src/profiles/zookeeper.ts', 'runbook: data-diverged', 'runbook: ran-standalone'],
     runBy: {
-      [DRILLS]: "moveToBackup(deployment, pod, 'version-2')",
+      [DRILLS]: "'move-version-2'",
       'test/cluster/scenarios/rollout-faults.test.ts': '/data/version-2.standalone',
     },
-  },
-  // Only a profile with `discardData` gets this step. The drill starts such a member without a quorum.
-  {
-    step: /^bind one new volume/,
-    printedIn: ['src/cli/inspection/analyze/fit-remedies.ts'],
-    runBy: { [DRILLS]: "moveToBackup(deployment, pod, 'version-2')" },
-  },
-  {
-    step: /^Move the data directory|member remove|state=existing/,
-    printedIn: ['src/profiles/logs/etcd.ts'],
-    runBy: { [DRILLS]: 'ETCD_INITIAL_CLUSTER_STATE=existing' },
   },
   {
     step: /^move \$\{files\}|^promote its replica with|^cluster failover|^redis-check-aof/i,
     printedIn: ['src/profiles/logs/redis.ts', 'runbook: redis-cluster'],
     runBy: {
-      [DRILLS]: "moveToBackup(deployment, pod, 'appendonlydir')",
+      [DRILLS]: "'move-append-only-files'",
       [REDIS_REPAIRS]: "for (const mode of ['FORCE', 'TAKEOVER'])",
     },
   },
   {
     step: /^cluster fix/,
-    printedIn: ['src/problems/cause-remedies.ts', 'runbook: slot-migration-open'],
+    printedIn: ['runbook: slot-migration-open'],
     runBy: { [REDIS_REPAIRS]: "'--cluster', 'fix'" },
   },
   {
@@ -101,17 +256,12 @@ const TESTED_STEPS: readonly TestedStep[] = [
   {
     step: /^CLUSTER REPLICATE/,
     printedIn: ['src/profiles/redis-cluster.ts'],
-    runBy: { 'test/lab/scenarios/redis-moved-pods.long.test.ts': "{ 'MASTER-ID': id }" },
+    runBy: { [MOVED_PODS]: "{ 'MASTER-ID': id }" },
   },
   {
     step: /SENTINEL RESET/,
     printedIn: ['src/profiles/redis-sentinel.ts', 'runbook: former-voters'],
     runBy: { 'test/lab/accuracy/outages/redis-roles.ts': "'SENTINEL RESET lab'" },
-  },
-  {
-    step: /ignorereplayerrors/,
-    printedIn: ['src/profiles/logs/cassandra.ts'],
-    runBy: { 'test/lab/scenarios/cassandra-repair.fetched.test.ts': 'jvmOptions = [option]' },
   },
   {
     step: /initial_master_nodes/,
@@ -154,10 +304,16 @@ function listSourceFiles(path: string): string[] {
     .map((name) => `${path}/${name}`);
 }
 
-/** Returns the text of each place that gives advice. Comments and patterns are not advice. */
+/** Returns the text of each place that gives advice. Comments and patterns are not advice, and typed steps are left out. */
 function readAdvice(): Map<string, string> {
   const sources = SOURCES.flatMap(listSourceFiles).map(
-    (path) => [path, read(path).replace(/^\s*(?:\/\/|\/?\*|(?:pattern: )?\/\S).*$/gm, '')] as const,
+    (path) =>
+      [
+        path,
+        read(path)
+          .replace(new RegExp(TYPED_STEP, 'g'), '')
+          .replace(/^\s*(?:\/\/|\/?\*|(?:pattern: )?\/\S).*$/gm, ''),
+      ] as const,
   );
   const sections = read('deploy/RUNBOOK.md')
     .split(/^(?=#{2,3} )/m)
@@ -182,7 +338,7 @@ const FOUND = [...readAdvice()].flatMap(([place, text]) =>
   findRiskySteps(text).map((words) => ({ place, words })),
 );
 
-test('every risky step is listed beside the test that runs it', () => {
+test('every risky step in untyped text is listed beside the test that runs it', () => {
   const unlisted = FOUND.filter(
     ({ place, words }) =>
       !TESTED_STEPS.some(({ step, printedIn }) => printedIn.includes(place) && step.test(words)),
@@ -229,13 +385,13 @@ test("each system's section of the runbook links to the procedure that its profi
 
 test('every rebuild links to a procedure for the cases that its steps do not cover', () => {
   const guides: readonly string[] = Object.values(GUIDES);
-  for (const { name, logs } of PROFILES.values()) {
-    for (const { code, rebuild } of logs?.signatures ?? []) {
-      if (rebuild === undefined) continue;
-      assert.ok(
-        guides.some((url) => rebuild.recovery.includes(url)),
-        `${name} ${code}`,
-      );
-    }
+  const rebuilds = REMEDY_CATALOGUE.filter(({ steps }) => hasAction(steps, 'protect-copies'));
+  assert.ok(rebuilds.length > 10);
+  for (const { system, code, steps } of rebuilds) {
+    const text = joinSentences(steps.filter(({ action }) => action === 'follow-guide'));
+    assert.ok(
+      guides.some((url) => text.includes(url)),
+      `${system} ${code}`,
+    );
   }
 });
