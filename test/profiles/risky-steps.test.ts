@@ -162,7 +162,9 @@ test('a drill covers neither a new sentence nor the same sentence for another sy
 test('no further file creates a step that discards data', () => {
   const creating = listSourceFiles('src').filter((path) => TYPED_STEP.test(read(path)));
   assert.deepEqual(
-    creating.filter((path) => !path.startsWith('src/profiles/logs/')).sort((a, b) => a.localeCompare(b)),
+    creating
+      .filter((path) => !path.startsWith('src/profiles/logs/'))
+      .sort((a, b) => a.localeCompare(b)),
     [
       // The search by words covers the profile's text in this step.
       'src/cli/inspection/analyze/causes/status-causes.ts',
