@@ -96,6 +96,7 @@ QuorumLearner { ${module} username="quorum" password="${learnerPassword}"; };`;
   });
 }
 
+/** ZooKeeper refuses DIGEST-MD5 in its FIPS mode, which is on by default. */
 function requireSasl(manifest: string): string {
   const settings = ['enableSasl', 'learnerRequireSasl', 'serverRequireSasl'];
   const edited = manifest
@@ -105,7 +106,7 @@ function requireSasl(manifest: string): string {
     )
     .replace(
       /^( +)image: zookeeper.*\n/m,
-      '$&$1env: [{name: SERVER_JVMFLAGS, value: -Djava.security.auth.login.config=/jaas/jaas.conf}]\n',
+      '$&$1env: [{name: SERVER_JVMFLAGS, value: -Djava.security.auth.login.config=/jaas/jaas.conf -Dzookeeper.fips-mode=false}]\n',
     )
     .replace('volumeMounts: [', '$&{name: jaas, mountPath: /jaas}, ')
     .replace('volumes: [', '$&{name: jaas, secret: {secretName: jaas}}, ');
