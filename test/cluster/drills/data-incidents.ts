@@ -23,7 +23,8 @@ async function leaveSurvivorBehind<Result>(
   { namespace, waitForWrites }: LoadedDeployment,
   inject: () => Promise<Result>,
 ): Promise<Result> {
-  const heal = await (await startFaultInjector()).isolate(namespace, SURVIVOR, 'exceptDns');
+  // Dropped packets would leave the survivor with stalled connections to the deleted pods for many minutes.
+  const heal = await (await startFaultInjector()).resetConnections(namespace, SURVIVOR);
   await waitForWrites();
   return inject().finally(heal);
 }

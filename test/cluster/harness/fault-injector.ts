@@ -15,6 +15,8 @@ export interface FaultInjector {
    * can still reach DNS. Returns a function that heals the partition.
    */
   isolate(namespace: string, pod: string, exceptDns?: 'exceptDns'): Promise<() => Promise<void>>;
+  /** Resets all TCP connections between a pod and the other pods. Returns a function that undoes it. */
+  resetConnections(namespace: string, pod: string): Promise<() => Promise<void>>;
   /**
    * Drops the packets from one pod to another, in that direction only. Returns a function that
    * undoes it.
@@ -111,6 +113,13 @@ async function createFaultInjector(): Promise<FaultInjector> {
         return `${end} ${status.podIP ?? ''}${others}`;
       });
       return await drop(spec.nodeName, rules);
+    },
+    async resetConnections(victim, name) {
+      const { spec, status } = await getPod(victim, name);
+      const rules = ['--source', '--destination'].map(
+        (end) => `${end} ${status.podIP ?? ''} --protocol tcp`,
+      );
+      return await drop(spec.nodeName, rules, 'REJECT --reject-with tcp-reset');
     },
     async blockNewConnections(victim, name, action) {
       const { spec, status } = await getPod(victim, name);
