@@ -59,7 +59,7 @@ const CHECKS = {
   'reported-broken':
     'Run `kubectl port-forward pod/POD 4888` and read the findings at `http://localhost:4888`. Run `diagnose` again after ten seconds.',
   'reported-outage':
-    'Follow the remedy that `quorum-probe explain REASON` prints. To see the next failure and its cause, run `diagnose` with `--watch`.',
+    'If you have just repaired the fault, run `diagnose` again until the sidecar has seen that it does not return. Otherwise follow the remedy that `quorum-probe explain REASON` prints. To see the next failure and its cause, run `diagnose` with `--watch`.',
   'policies-not-checked':
     'Before you restart a member, check that the NetworkPolicies and any AuthorizationPolicies allow the peer ports between all members. In ambient mode, the NetworkPolicies must allow port 15008 instead.',
   'mesh-resources':

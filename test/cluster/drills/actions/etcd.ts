@@ -30,17 +30,22 @@ async function readRevision(shell: Shell, pod: string): Promise<bigint> {
   return BigInt(snapshotStatus.parse(JSON.parse(status)).revision);
 }
 
-async function registerAgain(shell: Shell, pod: string): Promise<void> {
+/** Returns a function that runs etcdctl on the members other than `pod`. */
+async function connectToOthers(shell: Shell, pod: string) {
   const others = (await listMembers(shell)).filter(({ metadata }) => metadata.name !== pod);
   const endpoints = others.flatMap(({ status }) => (status.podIP ? `${status.podIP}:2379` : []));
   const password = await readPassword(shell, await lookUpPod(shell, pod));
   // etcd refuses a change of its members until they have been connected for five seconds.
-  const etcdctl = (args: string) =>
+  return (args: string) =>
     eventually({
       what: `etcd accepts ${args}`,
       withinMs: 60_000,
       check: () => shell.run(`etcdctl --endpoints ${endpoints} --user root:${password} ${args}`),
     });
+}
+
+async function registerAgain(shell: Shell, pod: string): Promise<void> {
+  const etcdctl = await connectToOthers(shell, pod);
   const members = (await etcdctl('member list')).split('\n');
   const member = members.find((line) => line.includes(`//${pod}.`));
   const [id, , , peerUrl] = member?.split(', ') ?? assert.fail(`${pod} is no member`);
@@ -53,6 +58,18 @@ export const ETCD_ACTIONS: readonly Action[] = [
     name: 'compare-revisions',
     says: matchSentence(/Copy member\/snap\/db of PODS.*snapshot status.*stop here/),
     run: (input) => comparePositions(input, (pod) => readRevision(input.shell, pod)),
+  },
+  {
+    name: 'check-peer-urls',
+    says: /^If a peer URL contains an IP address/,
+    async run({ shell, pods: [pod = ''] }) {
+      const etcdctl = await connectToOthers(shell, pod);
+      assert.doesNotMatch(
+        await etcdctl('member list'),
+        /\/\/[\d.]+:2380/,
+        'no drill has such a URL',
+      );
+    },
   },
   {
     name: 'move-data-directory',

@@ -75,6 +75,11 @@ export const POD_ACTIONS: readonly Action[] = [
     run: () => Promise.resolve('diagnose-again'),
   },
   {
+    name: 'wait-for-sidecar',
+    says: /^If you have just repaired the fault, run diagnose again/,
+    run: () => Promise.resolve('diagnose-again'),
+  },
+  {
     name: 'raise-quota',
     says: /Change the pod template, or the quota/,
     async run({ shell }) {
