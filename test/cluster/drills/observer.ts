@@ -57,7 +57,9 @@ export async function observeResponse(
       const isDamaged = (pod: string) => damaged.includes(pod) && !emptied.includes(pod);
       if (name === 'back-up-kept-members')
         assert.deepEqual(pods.filter(isDamaged), [], 'the advice calls a damaged member intact');
-      for (const pod of empties ? pods : []) {
+      // An action that names no pod, such as the repair of a storage class, reaches every member that waits for it.
+      const reached = pods.length > 0 ? pods : damaged.filter(isDamaged);
+      for (const pod of empties ? reached : []) {
         assert.equal(undo, undefined, `${pod} is emptied although it has the newest writes`);
         assert.ok(isDamaged(pod), `${pod} is emptied although it is not damaged`);
         if (kept !== undefined && emptied.length > 0) await writeThrough(deployment, kept);
