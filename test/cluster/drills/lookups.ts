@@ -25,6 +25,7 @@ const containerSchema = z.object({
 const podSchema = z.object({
   metadata: z.object({
     name: z.string(),
+    creationTimestamp: z.string(),
     ownerReferences: z.array(z.object({ kind: z.string(), name: z.string() })).default([]),
   }),
   spec: z.object({

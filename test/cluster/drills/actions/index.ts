@@ -37,11 +37,12 @@ export function findActions(text: string, summary = ''): RequestedAction[] {
 }
 
 const CHECK =
-  /^(?:Check|Compare|Read|Wait|Let|Keep|Do not|\w+ no |No action|The runbook|(?:If [^,]+, )?(?:read|run diagnose)|Run diagnose)/;
+  /^(?:Check|Compare|Read|Wait|Let|Keep|Do not|\w+ no |No action|The runbook|(?:If [^,]+, )?(?:read|run diagnose)|Run (?:diagnose|kubectl logs))/;
 const CHANGE =
   /(?:^|[.,:] |\b(?:and|then|or|otherwise) )(?:add|allow|change|correct|create|delete|empty|fix|follow|give|move|promote|raise|remove|repair|replace|restart|restore|scale|set|start)\b(?! no\b)/i;
+const SERVER_COMMAND = /\brun [A-Z]{3,}/;
 
 /** Returns true if a step only asks the reader to look, to wait or to leave something alone. */
 export function isCheck(text: string): boolean {
-  return CHECK.test(text) && !CHANGE.test(text);
+  return CHECK.test(text) && !CHANGE.test(text) && !SERVER_COMMAND.test(text);
 }

@@ -75,8 +75,8 @@ export const POD_ACTIONS: readonly Action[] = [
     run: () => Promise.resolve('diagnose-again'),
   },
   {
-    name: 'wait-for-sidecar',
-    says: /^If you have just repaired the fault, run diagnose again/,
+    name: 'wait',
+    says: /^(?:If you have just repaired the fault, run diagnose again|Run diagnose again after a minute|Wait for the sync)/,
     run: () => Promise.resolve('diagnose-again'),
   },
   {

@@ -59,6 +59,17 @@ export const ZOOKEEPER_ACTIONS: readonly Action[] = [
     },
   },
   {
+    name: 'wait-for-own-name',
+    says: /^Wait until the pod is a minute old.*"leaving the listener thread" and still runs, restart it/,
+    async run({ shell, pods: [pod = ''] }) {
+      const { metadata, spec } = await lookUpPod(shell, pod);
+      if (Date.now() - Date.parse(metadata.creationTimestamp) < 60_000) return 'diagnose-again';
+      const log = await shell.run(`kubectl logs ${pod} -c ${spec.containers[0].name} --tail=2000`);
+      if (log.includes('leaving the listener thread')) await shell.run(`kubectl delete pod ${pod}`);
+      return 'continue';
+    },
+  },
+  {
     name: 'correct-jaas-file',
     says: /a JAAS file whose QuorumLearner and QuorumServer sections match/,
     async run({ shell, pods: [pod = ''] }) {
