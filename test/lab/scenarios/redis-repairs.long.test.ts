@@ -285,7 +285,7 @@ for (const profile of ['redis-cluster', 'redis-sentinel'] as const) {
     await writeKeys(master, KEYS, profile === 'redis-cluster' ? 1 : 2);
     await waitUntil('the master has saved', async () => (await send(master, 'SAVE')) === 'OK');
     const fault = { file: 'dump.rdb', record: 'written', code: 'corrupt-snapshot' };
-    assert.match(await damage(ensemble, master, fault), /another running master.*move dump\.rdb/);
+    assert.match(await damage(ensemble, master, fault), /another running master.*Move dump\.rdb/);
     await resync(ensemble, 'dump.rdb');
   });
 
