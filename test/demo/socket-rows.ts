@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs';
+import { isDeepStrictEqual } from 'node:util';
 
 /** A row of `/proc/net/tcp`, with endpoints as `address:port` and the kernel's state code. */
 export interface Row {
@@ -10,8 +11,23 @@ export interface Row {
 export const ESTABLISHED = '01';
 export const LISTEN = '0A';
 
+/**
+ * Returns the rows that have one of the ports at either end. The kernel prints the table a page at a time, and
+ * repeats or omits a row if another process opens or closes a socket in between. Two reads must therefore agree.
+ */
+export function readRows(ports: readonly number[]): Row[] {
+  const usesPort = ({ local, remote }: Row): boolean =>
+    ports.some((port) => local.endsWith(`:${port}`) || remote.endsWith(`:${port}`));
+  let previous: Row[] | undefined;
+  for (;;) {
+    const rows = readAllRows().filter(usesPort);
+    if (isDeepStrictEqual(rows, previous)) return rows;
+    previous = rows;
+  }
+}
+
 /** A deliberately plain reader, independent of the agent's own. */
-export function readRows(): Row[] {
+function readAllRows(): Row[] {
   return readFileSync('/proc/net/tcp', 'utf8')
     .split('\n')
     .slice(1, -1)

@@ -17,7 +17,7 @@ async function startSomewhere(): Promise<StandIn> {
 }
 
 function listens(member: Member, port: number): boolean {
-  return readRows().some(
+  return readRows([port]).some(
     (row) => row.state === LISTEN && row.local === `${member.address}:${port}`,
   );
 }
@@ -25,7 +25,7 @@ function listens(member: Member, port: number): boolean {
 /** `from>to` for each ESTABLISHED link that one member dialled to another's port. */
 function linksOn(standIn: StandIn, role: keyof Ports): string[] {
   const names = new Map(standIn.members.map((member) => [member.address, member.id]));
-  return readRows()
+  return readRows([standIn.ports[role]])
     .filter((row) => row.state === ESTABLISHED)
     .filter((row) => row.remote.endsWith(`:${standIn.ports[role]}`))
     .map((row) => [row.local, row.remote].map((end) => names.get(end.split(':')[0] ?? '') ?? '?'))
