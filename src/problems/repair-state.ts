@@ -70,8 +70,8 @@ export interface RepairState extends ClusterState {
   readonly confirmation: string | undefined;
 }
 
-/** Returns the state for a reader of the manual (`any`), or for a log or a report without a cluster (`unknown`). */
-export function createGeneralState(code: string, quorum: 'any' | 'unknown'): RepairState {
+/** Returns a state without known members, as for the manual (`any`), or for a log or a report without a cluster (`unknown`). */
+export function createGeneralState(code: string, quorum: Copies['quorum']): RepairState {
   return {
     quorum,
     intact: [],

@@ -41,7 +41,7 @@ export function selectSteps(steps: Steps, state: RepairState): Step[] {
 }
 
 /** Describes the remedy of a problem in one paragraph, for a reader whose cluster is unknown. */
-export function describeRemedy(steps: Steps, code: string, quorum: 'any' | 'unknown'): string {
+export function describeRemedy(steps: Steps, code: string, quorum: RepairState['quorum']): string {
   return joinStepsWithCommands(selectSteps(steps, createGeneralState(code, quorum)));
 }
 

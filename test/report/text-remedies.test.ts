@@ -1,11 +1,13 @@
 // The texts are those of release 0.9.0, whose sidecars, saved folders and printed profiles have no steps.
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { reportedFindingsSchema } from '../../src/cli/inspection/collect/sidecar-findings.ts';
 import { logSignatureSchema } from '../../src/model/log-schema.ts';
 import type { RepairState } from '../../src/problems/repair-state.ts';
 import { selectSteps } from '../../src/problems/select-steps.ts';
-import { joinSentences } from '../../src/problems/steps.ts';
+import { hasAction, joinSentences, type Steps } from '../../src/problems/steps.ts';
+import { PROFILES } from '../../src/profiles/index.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
 import { readProblemSteps, readSignatureSteps } from '../../src/report/text-remedies.ts';
 import { LOST, PRESENT } from '../problems/remedy-catalogue.ts';
@@ -28,6 +30,20 @@ test('the key rebuild of a custom profile gives the steps for each state', () =>
   assert.match(advise(LOST), /db-2 is intact.* Repair only db-0: wipe it and force a vote/);
   assert.doesNotMatch(advise(LOST), /with the leader|Restore the backup/);
   assert.match(advise({ ...LOST, intact: [] }), /empty none of them.* Restore the backup\.$/);
+});
+
+test('a built-in rebuild also has the key rebuild, which protects the copies without the typed steps', () => {
+  const signatures = [...PROFILES.values()]
+    .flatMap(({ logs }) => logs?.signatures ?? [])
+    .filter(({ steps = [] }) => hasAction(steps, 'protect-copies'));
+  assert.ok(signatures.length > 10);
+  const discards = (steps: Steps) => hasAction(steps, 'discard-data');
+  for (const { code, rebuild, steps = [] } of signatures) {
+    for (const state of [PRESENT, LOST, { ...LOST, intact: [] }]) {
+      const fromText = selectForSignature({ rebuild }, state);
+      assert.equal(discards(fromText), discards(selectSteps(steps, state)), code);
+    }
+  }
 });
 
 test('a printed profile that changes the template gets OnDelete and the names of the pods', () => {

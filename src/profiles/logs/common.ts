@@ -1,13 +1,19 @@
 import type { LogSignature } from '../../model/log-schema.ts';
 import { listRebuildSteps, type Rebuild } from '../../problems/rebuild.ts';
 import { describeRemedy } from '../../problems/select-steps.ts';
-import { createStep, hasAction, type Step, VOLUME_REPAIR_HINT } from '../../problems/steps.ts';
+import {
+  createStep,
+  hasAction,
+  type Step,
+  type Steps,
+  VOLUME_REPAIR_HINT,
+} from '../../problems/steps.ts';
 import { TUNNEL_TO_SIDECAR } from './ztunnel.ts';
 
 /** The flags of a signature that shows an outage without its reason. It also needs `until`. */
 export const OUTAGE = { symptom: true, persistent: true } as const;
 
-type RemedyFields = Pick<LogSignature, 'remedy' | 'steps' | 'changesData'>;
+type RemedyFields = Pick<LogSignature, 'remedy' | 'steps' | 'rebuild' | 'changesData'>;
 
 /** Returns the fields of a signature whose remedy has several steps, or one that others must accompany. */
 export function defineSteps(...steps: Step[]): RemedyFields {
@@ -26,8 +32,20 @@ export function defineFileChange(text: string): RemedyFields {
 }
 
 /** Returns the fields of a signature whose repair discards a member's data. */
-export function defineRebuild(rebuild: Rebuild): RemedyFields {
-  return defineSteps(...listRebuildSteps(rebuild));
+export function defineRebuild(rebuild: Rebuild & { readonly recovery: string }): RemedyFields {
+  const { repair, ...parts } = rebuild;
+  return {
+    ...defineSteps(...listRebuildSteps(rebuild)),
+    // `profiles --show` has printed the parts as text since 0.9.0.
+    rebuild: { ...parts, ...(repair && describeRepair(repair)) },
+  };
+}
+
+function describeRepair(repair: Steps): { steps: string; stepsWithoutQuorum?: string } {
+  const describe = (quorum: 'present' | 'lost'): string =>
+    `follow these steps. ${describeRemedy(repair, '', quorum)}`;
+  const [steps, stepsWithoutQuorum] = [describe('present'), describe('lost')];
+  return steps === stepsWithoutQuorum ? { steps } : { steps, stepsWithoutQuorum };
 }
 
 export const DISK_FULL: LogSignature = {

@@ -51,7 +51,7 @@ const COMPARE_REVISIONS = createStep(
 
 function defineReplacement(first: Steps, before?: string) {
   return defineRebuild({
-    before,
+    ...(before !== undefined && { before }),
     quorumCheck: 'etcdctl endpoint health must succeed on them',
     repair: [...first, ...REJOIN],
     recovery: `Follow etcd's disaster recovery (${GUIDES.etcdRecovery}).`,

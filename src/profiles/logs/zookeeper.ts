@@ -15,7 +15,7 @@ import {
 } from './common.ts';
 import { TUNNEL_REFUSED, ZTUNNEL_SIGNATURES } from './ztunnel.ts';
 
-const RESYNC: Rebuild = {
+const RESYNC = {
   quorumCheck: 'srvr on one of them must show "Mode: leader"',
   repair: [
     createStep(
@@ -31,7 +31,7 @@ const RESYNC: Rebuild = {
     createStep('restart', 'Restart only {pod}, which then copies the data from the leader.'),
   ],
   recovery: `ZooKeeper's guide describes its tool for a damaged transaction log (${GUIDES.zookeeperLogTool}). Use it only on a copy.`,
-};
+} satisfies Rebuild;
 
 const CHECK_NAMES =
   'Check the Service name, the namespace and the cluster domain (usually cluster.local) in the server.N lines. The headless Service needs publishNotReadyAddresses: true, unless an operator manages it.';
@@ -587,14 +587,11 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       remedy: 'Enable TLS in that client (zookeeper.client.secure=true in Java).',
       advisory: true,
     },
-    // FastLeaderElection doubles its timeout, and a normal election ends before it reaches a second.
     // NIOServerCnxn and NettyServerCnxn refuse clients with "not running" and "ZK down".
     {
       ...OUTAGE,
       code: 'no-leader',
-      pattern:
-        /Notification time out: \d{4}|Not sufficient followers synced|ZooKeeperServer not running|\bZK down|instance is not currently serving requests/
-          .source,
+      pattern: `${LONG_ELECTION}|Not sufficient followers synced|ZooKeeperServer not running|\\bZK down|instance is not currently serving requests`,
       until: `${JOINED}|${RUNNING}|${REACHED_LEADER}|Getting a (?:diff|snapshot) from`,
       title: 'the member is not in a quorum',
       cause:
