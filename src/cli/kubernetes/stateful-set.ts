@@ -46,7 +46,7 @@ export function mayRecreatePodsFromOldTemplate({ spec }: StatefulSetObject): boo
 
 export function formatStrategyPatchCommand(set: StatefulSetObject, updateStrategy: object): string {
   const patch = JSON.stringify({ spec: { updateStrategy } });
-  return `kubectl patch ${formatStatefulSetTarget(set)}${formatFieldManagerFlag(set)} --type=merge -p ${quoteShellArgument(patch)}`;
+  return `kubectl patch ${formatStatefulSetTarget(set.metadata)}${formatFieldManagerFlag(set)} --type=merge -p ${quoteShellArgument(patch)}`;
 }
 
 /** The label in which the StatefulSet controller stores a pod's name. */
@@ -102,7 +102,11 @@ export function listMembersWithoutPod({ pods, names }: EnsemblePods): string[] {
 
 /** Names a StatefulSet and its namespace in a printed command. */
 export function formatStatefulSetTarget({
-  metadata: { name, namespace },
-}: StatefulSetObject): string {
+  name,
+  namespace,
+}: {
+  readonly name: string;
+  readonly namespace?: string | null | undefined;
+}): string {
   return quoteShellArgument(`statefulset/${name}`) + formatNamespaceFlag(namespace);
 }

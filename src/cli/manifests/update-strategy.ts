@@ -79,11 +79,11 @@ export function formatLoginFlag({ podLogin, loginKeys }: LoginOptions): string {
 }
 
 export function formatRolloutCommand(set: StatefulSetObject, login: LoginOptions = {}): string {
-  return `quorum-probe rollout ${formatStatefulSetTarget(set)}${formatLoginFlag(login)}`;
+  return `quorum-probe rollout ${formatStatefulSetTarget(set.metadata)}${formatLoginFlag(login)}`;
 }
 
 export function formatRolloutStatusCommand(set: StatefulSetObject): string {
-  return `kubectl rollout status ${formatStatefulSetTarget(set)}`;
+  return `kubectl rollout status ${formatStatefulSetTarget(set.metadata)}`;
 }
 
 /**

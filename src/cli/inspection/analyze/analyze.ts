@@ -19,8 +19,6 @@ import { findSplitBrain } from './causes/membership-causes.ts';
 import { findPodFailureCauses } from './causes/pod-causes.ts';
 import { blamePolicyForRejection } from './causes/policy-causes.ts';
 import { findRankedFailureCauses } from './causes.ts';
-import { classifyMembers } from './change-members.ts';
-import { addChanges } from './change-ranking.ts';
 import type { RestartLoop } from './containers.ts';
 import { describeUnreadEnsemble, listSteadyMembers } from './ensemble-facts.ts';
 import {
@@ -33,12 +31,11 @@ import {
   isMemberDown,
   type ParsedMemberData,
 } from './evaluate-member.ts';
-import { assessClusterState, fitRemedy } from './fit-remedies.ts';
 import { addLoginStep } from './login-step.ts';
 import { adaptMeshAdvice, describeMeshResources } from './mesh-advice.ts';
 import { listObservations } from './observations.ts';
 import { analyzeNetworkPaths } from './paths.ts';
-import { buildPlan } from './plan.ts';
+import { planRepair } from './plan.ts';
 import { adaptPolicyAdvice } from './policy-advice.ts';
 import { isQuorumConfirmed } from './quorum-evidence.ts';
 import { isQuorumLossReported } from './reported-outages.ts';
@@ -200,21 +197,6 @@ export function analyzeEnsemble(evidence: ParsedEnsembleData): EnsembleAnalysis 
     restartLoops,
     splitBrain: findSplitBrain(context)[0] ?? null,
   };
-}
-
-/** Adds the changes that may have caused a failure, and selects the steps of each cause. */
-function planRepair(
-  ranked: readonly DiagnosedProblem[],
-  context: AnalysisContext,
-  history: ParsedEnsembleData['changes'],
-  health: Health,
-): readonly DiagnosedProblem[] {
-  const members = history ? classifyMembers(context, history, ranked) : [];
-  const cluster = assessClusterState(context, history?.set ?? null, members);
-  const fit = (cause: DiagnosedProblem) => fitRemedy(cause, context, cluster);
-  if (health === 'healthy') return ranked.map(fit);
-  const causes = history ? addChanges(ranked, context, { history, members, cluster }) : ranked;
-  return buildPlan(causes.map(fit), context);
 }
 
 /** The releases that saved no ages of pods did not save their volumes either. */

@@ -6,8 +6,8 @@ import type { ClusterState, RollingUpdate } from '../../../problems/repair-state
 import { selectSteps } from '../../../problems/select-steps.ts';
 import { createStep, getEffect, type Steps } from '../../../problems/steps.ts';
 import { joinWithAnd } from '../../../util/pure/lists.ts';
-import { formatNamespaceFlag, quoteShellArgument } from '../../../util/pure/shell.ts';
-import { ROLLING_UPDATE } from '../../kubernetes/stateful-set.ts';
+import { quoteShellArgument } from '../../../util/pure/shell.ts';
+import { formatStatefulSetTarget, ROLLING_UPDATE } from '../../kubernetes/stateful-set.ts';
 import type { ChangeHistory } from '../collect/change-history.ts';
 import { lacksVolume } from './causes/event-causes.ts';
 import { advisesChangingData } from './causes/volume-causes.ts';
@@ -28,8 +28,7 @@ export function assessClusterState(
 ): ClusterState {
   const { namespace = null, members, strategyPatch } = context;
   const [container] = members.flatMap((member) => findServerContainerState(member)?.name ?? []);
-  const target =
-    set && quoteShellArgument(`statefulset/${set.name}`) + formatNamespaceFlag(namespace);
+  const target = set && formatStatefulSetTarget({ name: set.name, namespace });
   // An operator or a GitOps tool would overwrite a change to the template.
   const mayEdit = (set?.owner?.kind ?? 'helm') === 'helm';
   return {
@@ -57,7 +56,7 @@ function describeRollingUpdate(
         pauseCommand,
         resumeCommand:
           resumeCommand ??
-          `kubectl patch ${quoteShellArgument(`statefulset/${name}`)}${formatNamespaceFlag(namespace)} --type=merge -p ${patch}`,
+          `kubectl patch ${formatStatefulSetTarget({ name, namespace })} --type=merge -p ${patch}`,
         partitionCommand,
         hasOwner: owner !== null,
       };

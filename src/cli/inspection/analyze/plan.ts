@@ -9,11 +9,14 @@ import {
   mergeNotes,
   type Step,
 } from '../../../problems/steps.ts';
+import type { ChangeHistory } from '../collect/change-history.ts';
 import { lacksVolume } from './causes/event-causes.ts';
 import { isQuotedError } from './causes/log-causes.ts';
 import { advisesChangingData } from './causes/volume-causes.ts';
-import { isChange } from './change-ranking.ts';
+import { classifyMembers } from './change-members.ts';
+import { addChanges, isChange } from './change-ranking.ts';
 import { type AnalysisContext, findLoggedSignature } from './evaluate-member.ts';
+import { assessClusterState, fitRemedy } from './fit-remedies.ts';
 import {
   classifyEvidence,
   deferRemedy,
@@ -21,10 +24,25 @@ import {
   mayDiscardWrites,
   shareMember,
 } from './ranking.ts';
-import type { DiagnosedProblem } from './schema.ts';
+import type { DiagnosedProblem, Health } from './schema.ts';
+
+/** Adds the changes that may have caused a failure, and selects the steps of each cause. */
+export function planRepair(
+  ranked: readonly DiagnosedProblem[],
+  context: AnalysisContext,
+  history: ChangeHistory | undefined,
+  health: Health,
+): readonly DiagnosedProblem[] {
+  const members = history ? classifyMembers(context, history, ranked) : [];
+  const cluster = assessClusterState(context, history?.set ?? null, members);
+  const fit = (cause: DiagnosedProblem) => fitRemedy(cause, context, cluster);
+  if (health === 'healthy') return ranked.map(fit);
+  const causes = history ? addChanges(ranked, context, { history, members, cluster }) : ranked;
+  return buildPlan(causes.map(fit), context);
+}
 
 /** Any repair that reconnects or restarts a member can discard the writes of one side, so the backup comes first. */
-export function buildPlan(
+function buildPlan(
   causes: readonly DiagnosedProblem[],
   context: AnalysisContext,
 ): readonly DiagnosedProblem[] {

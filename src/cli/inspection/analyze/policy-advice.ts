@@ -4,8 +4,9 @@ import { formatPolicyName } from '../../../problems/policy-command.ts';
 import { addMissingRestart } from '../../../problems/restart-steps.ts';
 import { createStep, hasAction, type Step } from '../../../problems/steps.ts';
 import { joinWithAnd } from '../../../util/pure/lists.ts';
-import { formatNamespaceFlag, quoteShellArgument } from '../../../util/pure/shell.ts';
+import { quoteShellArgument } from '../../../util/pure/shell.ts';
 import { CONTAINER_NAME } from '../../kubernetes/pods.ts';
+import { formatStatefulSetTarget } from '../../kubernetes/stateful-set.ts';
 import { isContainerFailing } from './containers.ts';
 import { type EvaluatedMember, findServerContainerState, isInQuorum } from './evaluate-member.ts';
 import type { DiagnosedProblem } from './schema.ts';
@@ -76,8 +77,7 @@ export function adaptPolicyAdvice(
 }
 
 export function formatRestartCommand(statefulSet: string, namespace: string | null): string {
-  const flag = formatNamespaceFlag(namespace);
-  return `quorum-probe rollout ${quoteShellArgument(`statefulset/${statefulSet}`)}${flag} --restart`;
+  return `quorum-probe rollout ${formatStatefulSetTarget({ name: statefulSet, namespace })} --restart`;
 }
 
 function hasFailingAdmittedSidecar({ details }: EvaluatedMember): boolean {

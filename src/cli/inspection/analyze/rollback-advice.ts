@@ -1,7 +1,9 @@
 /** Explains how to revert a change without stopping a member that the quorum needs. */
+
 import { listPartitionSteps, REPLACE_PODS } from '../../../problems/restart-steps.ts';
 import { createStep, type Step } from '../../../problems/steps.ts';
 import { formatNamespaceFlag, quoteShellArgument } from '../../../util/pure/shell.ts';
+import { formatStatefulSetTarget } from '../../kubernetes/stateful-set.ts';
 import type { ObjectOwner } from '../collect/change-history.ts';
 import type { ChangeContext, ComparedMember } from './change-members.ts';
 
@@ -30,7 +32,7 @@ export function adviseRollback(
   );
   const undo = createStep('change-template', 'Roll back the template.', {
     commands: [
-      `kubectl rollout undo ${quoteShellArgument(`statefulset/${set.name}`)}${flag} --to-revision=${number}`,
+      `kubectl rollout undo ${formatStatefulSetTarget({ name: set.name, namespace: cluster.namespace })} --to-revision=${number}`,
     ],
     pods: replaced.map(({ name }) => name),
   });

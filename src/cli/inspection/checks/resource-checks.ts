@@ -105,7 +105,7 @@ function checkParallelPodManagement({
   )
     return null;
   const { name } = set.metadata;
-  const target = formatStatefulSetTarget(set);
+  const target = formatStatefulSetTarget(set.metadata);
   const resource = findOperatorResource(set);
   const steps = listCauseSteps('parallel-gated-set', {
     NAME:
@@ -170,7 +170,7 @@ function checkOutdatedPods({ set, pods }: ClusterResources): KubernetesResourceP
   const outdated = pods.filter((pod) => isPodOutdated(pod, set));
   if (outdated.length === 0) return null;
   const names = joinWithAnd(outdated.map(({ metadata }) => metadata.name));
-  const target = formatStatefulSetTarget(set);
+  const target = formatStatefulSetTarget(set.metadata);
   const isManual = usesOnDeleteStrategy(set);
   const isUpdatedPodUnready = pods.some(
     (pod) => !outdated.includes(pod) && summarizePodStatus(pod).ready === false,
