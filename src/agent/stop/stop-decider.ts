@@ -21,7 +21,11 @@ import type { DnsCheck } from './dns-check.ts';
 import type { ElectionPortCheck } from './election-check.ts';
 import { trackRejoinedVoters, trackVotersMissedByPeers } from './rejoined-voters.ts';
 import { collectStopEvidence, haveVotersResponded } from './stop-evidence.ts';
-import { trackComparisonHistory, trackTimeWithoutVote } from './stop-history.ts';
+import {
+  trackComparisonHistory,
+  trackStalledConnections,
+  trackTimeWithoutVote,
+} from './stop-history.ts';
 import { trackStoppingPeers } from './stopping-peers.ts';
 
 /** The peers are polled every second. Results of this age mean that the polling itself fails. */
@@ -65,6 +69,7 @@ export function createStopDecider(dependencies: StopDeciderDependencies): StopDe
   const listMissedByPeers = trackVotersMissedByPeers(dependencies);
   const readComparisonHistory = trackComparisonHistory(dependencies);
   const measureTimeWithoutVoteMs = trackTimeWithoutVote(dependencies, mayStillVote);
+  const measureStallMs = trackStalledConnections(dependencies, profile);
   const listStopping = trackStoppingPeers(dependencies);
   let firstReportMs: number | null = null;
   const noteFirstScan = ({ scan }: Report): void => {
@@ -137,6 +142,7 @@ export function createStopDecider(dependencies: StopDeciderDependencies): StopDe
       configuredSize: own.quorum.configuredSize ?? null,
       outForMs: outForMs && Math.min(outForMs, measureTimeWithoutVoteMs()),
       wasInQuorum,
+      stalledForMs: measureStallMs(),
       stopping: listStopping(rounds !== null || own.stopping?.state === 'held'),
       rounds: queries.peers ? rounds : null,
       role: own.role,

@@ -1,6 +1,8 @@
-/** Remembers what earlier reports have shown about the servers' data and the local server's vote. */
+/** Remembers what earlier reports have shown about the servers' data, and about the local server's vote and connections. */
+
 import { MAX_READING_AGE_MS } from '../../model/data-readings.ts';
 import type { MemberReport, PeerResponse } from '../../model/evidence.ts';
+import { getQuorumPort, type Profile } from '../../model/profile.ts';
 import type { Report } from '../../model/report.ts';
 import { isLeaderOrLearner } from '../../model/vocabulary.ts';
 import { SETTLE_MS } from '../../quorum/stop/stop-facts.ts';
@@ -97,6 +99,20 @@ export function trackTimeWithoutVote(
     respondingPeers = responding;
   });
   return () => clock() - possibleVoteMs;
+}
+
+/** Returns a function that gives the milliseconds for which the quorum port has had a stalled connection, or null. */
+export function trackStalledConnections(
+  { onReport, clock }: TrackerDependencies,
+  profile: Profile,
+): () => number | null {
+  const portRole = getQuorumPort(profile)?.role;
+  let sinceMs: number | null = null;
+  onReport(({ ports }) => {
+    const isStalled = ports.some(({ role, links }) => role === portRole && links.stalled > 0);
+    sinceMs = isStalled ? (sinceMs ?? clock()) : null;
+  });
+  return () => (sinceMs === null ? null : clock() - sinceMs);
 }
 
 /** A server that keeps ignoring status requests counts as hung, but it may still vote and be elected. */

@@ -50,6 +50,8 @@ export interface StopDecisionInput {
   readonly outForMs: number | null;
   /** True if this sidecar has seen its member in a quorum, or with a stalled connection to a leader. */
   readonly wasInQuorum: boolean;
+  /** How long a connection on the quorum port has been stalled, or null if none is. */
+  readonly stalledForMs: number | null;
   readonly stopping: readonly StoppingPeer[];
   /**
    * How many times this sidecar has polled all other sidecars since its server was asked to stop.
@@ -140,12 +142,15 @@ function allowStop(checks: readonly StopCheck[]): Release {
  * its leader, whereas a leader, or a member that connects to everyone, would see the others if they worked.
  */
 function canStateBecomeKnown(request: HoldRequest): boolean {
-  const { facts, self, role, hasPeerReports, wasInQuorum, outForMs } = request;
+  const { facts, self, role, hasPeerReports, wasInQuorum, outForMs, stalledForMs } = request;
   const { rule, voterList } = facts;
   if (voterList === null) return false;
   // A member that has just lost its leader learns more if it rejoins, and the election may need its vote.
   const hasLostLeader = wasInQuorum && (self?.vote === 'none' || self?.vote === 'guessed');
   if (hasLostLeader && (outForMs ?? 0) < MAX_ELECTION_MS) return true;
+  // A mesh proxy hides whose connection has stalled, so the member may be about to lose its leader. The wait
+  // is limited, because the connection can also be left over from a deleted pod.
+  if (stalledForMs !== null && stalledForMs < MAX_ELECTION_MS) return true;
   const expectsConnections = 'port' in rule && (role === 'leader' || role === 'member');
   return hasPeerReports || (expectsConnections && voterList.unnamed === 0);
 }

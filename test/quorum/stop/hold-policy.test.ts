@@ -28,6 +28,7 @@ function assess(scenario: Scenario, self: number, changes: Partial<StopDecisionI
     configuredSize: null,
     outForMs: null,
     wasInQuorum: false,
+    stalledForMs: null,
     stopping: [],
     role: 'learner',
     hasPeerReports: true,
@@ -259,6 +260,22 @@ test('every allowed stop that is not safe names its release', () => {
     const { kind, release } = assess(input[0], input[1], input[2]);
     assert.deepEqual([kind, release], ['allowed', expected]);
   }
+});
+
+test('without peer reports, a follower with a stalled connection is held for up to a minute', () => {
+  const follower: Scenario = { ...THREE, withoutProbe: [0, 2] };
+  const decideAfter = (stalledForMs: number | null) =>
+    decide(follower, 1, { hasPeerReports: false, stalledForMs });
+  assert.deepEqual([null, 0, 59_000, 60_000].map(decideAfter), [
+    'allowed',
+    'held',
+    'held',
+    'allowed',
+  ]);
+});
+
+test('a stalled connection holds no stop that the peers confirm', () => {
+  assert.equal(decide(THREE, 1, { stalledForMs: 0 }), 'allowed');
 });
 
 test('without peer reports, a member that has lost its leader is held for up to a minute', () => {
