@@ -3,13 +3,16 @@
 import { isReadable } from '../../model/server-status.ts';
 import type { VoterList } from '../../quorum/ensemble/voter-list.ts';
 import type { DataPresence } from '../../quorum/stop/client-data.ts';
-import { SETTLE_MS } from '../../quorum/stop/stop-facts.ts';
+import { type DataAgreement, SETTLE_MS } from '../../quorum/stop/stop-facts.ts';
 import {
   findServerContainerState,
   type ParsedMemberData,
 } from '../inspection/analyze/evaluate-member.ts';
 import type { EnsembleInspectionResult } from '../inspection/inspect.ts';
 import { detectDataInPods } from './data-servers.ts';
+
+/** Several inspections fit into this time. */
+const CONFIRMATION_MS = 30_000;
 
 /** What the inspections of one rollout have shown so far. A failed request must not undo it. */
 export interface RolloutMemory {
@@ -21,6 +24,11 @@ export interface RolloutMemory {
   readonly voterList: VoterList | null;
   /** The number of inspections that have seen an unconfirmed difference in the members' data since it was last equal. */
   readonly dataDifferences: number;
+  /**
+   * The time until which later inspections may confirm the last such difference, or null if none awaits that. It
+   * must expire, because constant writes can prevent every later comparison.
+   */
+  readonly confirmDifferenceByMs: number | null;
   readonly clientData: DataPresence;
   /** The members that served without a vote at the first inspection. */
   readonly initialNonVoters: readonly string[] | null;
@@ -48,6 +56,7 @@ export const EMPTY_ROLLOUT_MEMORY: RolloutMemory = {
   reportingPods: new Set(),
   voterList: null,
   dataDifferences: 0,
+  confirmDifferenceByMs: null,
   clientData: 'unknown',
   initialNonVoters: null,
   restarts: new Map(),
@@ -76,6 +85,7 @@ export function rememberInspection(
     voterList: doesServerStateList(inspection) ? facts.voterList : memory.voterList,
     dataDifferences:
       data.kind === 'equal' ? 0 : memory.dataDifferences + Number(data.kind === 'pending'),
+    confirmDifferenceByMs: updateConfirmationDeadline(memory.confirmDifferenceByMs, data, nowMs),
     clientData: detectDataInPods(inspection, memory.clientData),
     initialNonVoters:
       memory.initialNonVoters ??
@@ -92,6 +102,15 @@ export function rememberInspection(
       }),
     ),
   };
+}
+
+function updateConfirmationDeadline(
+  deadlineMs: number | null,
+  { kind }: DataAgreement,
+  nowMs: number,
+): number | null {
+  if (kind === 'pending') return nowMs + CONFIRMATION_MS;
+  return kind === 'equal' || deadlineMs === null || deadlineMs <= nowMs ? null : deadlineMs;
 }
 
 export function doesServerStateList({ parsed }: EnsembleInspectionResult): boolean {

@@ -12,6 +12,7 @@ import { putFailingMemberFirst } from '../../../../src/cli/inspection/analyze/ve
 import type { CollectedPod } from '../../../../src/cli/inspection/collect/collection.ts';
 import { loadCollectedData } from '../../../../src/cli/inspection/collect/folder.ts';
 import { analyzeCollectedData } from '../../../../src/cli/inspection/inspect.ts';
+import { collectRolloutEvidence } from '../../../../src/cli/rollout/evidence.ts';
 import { describeRolloutMembers } from '../../../../src/cli/rollout/member-status.ts';
 import { EMPTY_ROLLOUT_MEMORY, rememberInspection } from '../../../../src/cli/rollout/memory.ts';
 import { zookeeper } from '../../../../src/profiles/zookeeper.ts';
@@ -187,5 +188,27 @@ test('a rollout forgets an unconfirmed difference only once the data has been eq
     for (const kind of ['pending', between, 'pending'] as const)
       memory = rememberInspection(memory, { ...inspection, data: { kind } }, 0);
     assert.equal(memory.dataDifferences, expected);
+  }
+});
+
+test('an unconfirmed difference delays a rollout until the data is equal, or for 30 s', async (t) => {
+  const saved = await analyzeSaved(t, 'swapped-ports-configmap');
+  const inspect = (kind: 'pending' | 'equal' | 'not-comparable') => ({ ...saved, data: { kind } });
+  const tolerances = { onUnknownPorts: [], trustsConnections: false };
+  const suspicious = rememberInspection(EMPTY_ROLLOUT_MEMORY, inspect('pending'), 0);
+  for (const [earlier, kind, nowMs, expected] of [
+    [suspicious, 'not-comparable', 29_000, 'pending'],
+    [suspicious, 'not-comparable', 30_000, 'not-comparable'],
+    [suspicious, 'equal', 5_000, 'equal'],
+    [
+      rememberInspection(suspicious, inspect('equal'), 5_000),
+      'not-comparable',
+      10_000,
+      'not-comparable',
+    ],
+    [EMPTY_ROLLOUT_MEMORY, 'not-comparable', 0, 'not-comparable'],
+  ] as const) {
+    const memory = rememberInspection(earlier, inspect(kind), nowMs);
+    assert.equal(collectRolloutEvidence(inspect(kind), memory, tolerances).data.kind, expected);
   }
 });
