@@ -1047,3 +1047,15 @@
   do: If a script runs `commands`, let it first check that `steps` has no earlier step without a command.
   gone: []
   after: 0.9.0
+- what: Without reports from the other sidecars, a follower's stop is held for up to a minute while a connection on its quorum port is stalled.
+  wasWrong: Behind a mesh proxy, the hold let a follower go after its leader had been cut off, although the election needed its vote.
+  why: The proxy hides whose connection has stalled.
+  do: Add `--ask peers`, so that the hold can confirm the other voters instead of waiting.
+  gone: []
+  after: 0.9.0
+- what: "`rollout` waits up to 30 s to confirm a difference in the members' data, even if the next inspection cannot compare the data."
+  wasWrong: It evicted a member directly after it had seen diverged data.
+  why: One reading can be inconsistent, so a difference needs a second one.
+  do: Allow for that wait in a very short `--timeout`.
+  gone: []
+  after: 0.9.0
