@@ -1053,9 +1053,9 @@
   do: Add `--ask peers`, so that the hold can confirm the other voters instead of waiting.
   gone: []
   after: 0.9.0
-- what: "`rollout` waits up to 30 s to confirm a difference in the members' data, even if the next inspection cannot compare the data."
-  wasWrong: It evicted a member directly after it had seen diverged data.
-  why: One reading can be inconsistent, so a difference needs a second one.
-  do: Allow for that wait in a very short `--timeout`.
+- what: "`rollout` inspects the pods up to three times in a row if a write prevents the comparison of the members' data."
+  wasWrong: One write at the wrong moment let it evict a member although the data had diverged.
+  why: Only repeated failures show that the clients write constantly.
+  do: Allow for two more inspections in a very short `--timeout`, and in the duration of `--may-stop`.
   gone: []
   after: 0.9.0

@@ -32,7 +32,7 @@ import {
   type HandoverEnvironment,
   runHandover,
 } from './handover/run.ts';
-import { EMPTY_ROLLOUT_MEMORY, rememberInspection } from './memory.ts';
+import { EMPTY_ROLLOUT_MEMORY, needsAnotherComparison, rememberInspection } from './memory.ts';
 import {
   type AdmissionFacts,
   collectAdmissionFacts,
@@ -257,50 +257,57 @@ export function createRolloutClusterClient(
     return outcome;
   }
 
+  async function inspect(): Promise<RolloutState> {
+    // A single answer can afford the logs and events, which a rollout would read every few seconds.
+    const request = { target, overrides, debugImage, explain: mayStop !== null, policyMemory };
+    const inspection = await inspectEnsemble(request, dependencies);
+    const { located } = inspection;
+    lastInspection = inspection;
+    // The budgets are read only once, because their status lags behind the pods that are replaced.
+    budgets ??= getObjects(kubectl, ['poddisruptionbudgets'], parseDisruptionBudgets).then(
+      ({ objects, failure }) => (failure === null ? { objects, ensemble: located } : null),
+    );
+    const missing = listMembersWithoutPod(located);
+    const creationErrors = new Map(
+      await Promise.all(
+        missing.map(async (each) => [each, await findCreationError(each)] as const),
+      ),
+    );
+    memory = rememberInspection(memory, inspection, clock());
+    const restartUids = [...ownRestartUids, ...readRestartUids(located.set)];
+    const context = {
+      now: wallClock(),
+      memory,
+      acceptedRisks,
+      budgets: await budgets,
+      restartUids,
+      creationErrors,
+    };
+    const built = buildRolloutState(inspection, context);
+    const prefersOwn = own !== undefined && (!own.isSaved || built.record === null);
+    const state = prefersOwn ? { ...built, record: own?.record ?? null } : built;
+    const standingObjections = updateObjections({
+      collection: inspection.collection,
+      sources: listSources(inspection),
+      listFailures(collection) {
+        const analyzed = {
+          ...inspection,
+          collection,
+          ...analyzeCollectedData(collection, overrides),
+        };
+        const earlier = { ...buildRolloutState(analyzed, context), record: state.record };
+        return listFailures(earlier, { ...settings, restartUids: new Set(), isResuming: false });
+      },
+    });
+    return { ...state, standingObjections };
+  }
+
   return {
     async readState() {
-      // A single answer can afford the logs and events, which a rollout would read every few seconds.
-      const request = { target, overrides, debugImage, explain: mayStop !== null, policyMemory };
-      const inspection = await inspectEnsemble(request, dependencies);
-      const { located } = inspection;
-      lastInspection = inspection;
-      // The budgets are read only once, because their status lags behind the pods that are replaced.
-      budgets ??= getObjects(kubectl, ['poddisruptionbudgets'], parseDisruptionBudgets).then(
-        ({ objects, failure }) => (failure === null ? { objects, ensemble: located } : null),
-      );
-      const missing = listMembersWithoutPod(located);
-      const creationErrors = new Map(
-        await Promise.all(
-          missing.map(async (each) => [each, await findCreationError(each)] as const),
-        ),
-      );
-      memory = rememberInspection(memory, inspection, clock());
-      const restartUids = [...ownRestartUids, ...readRestartUids(located.set)];
-      const context = {
-        now: wallClock(),
-        memory,
-        acceptedRisks,
-        budgets: await budgets,
-        restartUids,
-        creationErrors,
-      };
-      const built = buildRolloutState(inspection, context);
-      const prefersOwn = own !== undefined && (!own.isSaved || built.record === null);
-      const state = prefersOwn ? { ...built, record: own?.record ?? null } : built;
-      const standingObjections = updateObjections({
-        collection: inspection.collection,
-        sources: listSources(inspection),
-        listFailures(collection) {
-          const analyzed = {
-            ...inspection,
-            collection,
-            ...analyzeCollectedData(collection, overrides),
-          };
-          const earlier = { ...buildRolloutState(analyzed, context), record: state.record };
-          return listFailures(earlier, { ...settings, restartUids: new Set(), isResuming: false });
-        },
-      });
-      return { ...state, standingObjections };
+      for (;;) {
+        const state = await inspect();
+        if (!needsAnotherComparison(memory)) return state;
+      }
     },
 
     readPreflightFacts: (pod) => collectPreflightFacts(dependencies, ...getSetAndPods(), pod.name),

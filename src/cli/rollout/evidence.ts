@@ -90,11 +90,9 @@ export function collectRolloutEvidence(
 
 function readDataAgreement(
   { data, parsed }: EnsembleInspectionResult,
-  { dataDifferences, confirmDifferenceByMs }: RolloutMemory,
+  { dataDifferences }: RolloutMemory,
 ): DataAgreement {
   if (data.kind === 'pending' && dataDifferences > 1) return { kind: 'diverged', minority: [] };
-  // An inspection that could not compare the data does not refute the difference that an earlier one has seen.
-  if (data.kind === 'not-comparable' && confirmDifferenceByMs !== null) return { kind: 'pending' };
   const unchecked = parsed.members.filter(({ server }) => server?.digestGap === 'pending');
   return data.kind === 'not-comparable' && unchecked.length > 0
     ? awaitDigestChecksOf(formatNameList(unchecked.map(({ name }) => name)))

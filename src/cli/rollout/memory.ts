@@ -1,9 +1,9 @@
 /** Keeps what earlier inspections have shown, because one inspection is only a snapshot. */
 
-import { isReadable } from '../../model/server-status.ts';
+import { isReadable, readDataReading } from '../../model/server-status.ts';
 import type { VoterList } from '../../quorum/ensemble/voter-list.ts';
 import type { DataPresence } from '../../quorum/stop/client-data.ts';
-import { type DataAgreement, SETTLE_MS } from '../../quorum/stop/stop-facts.ts';
+import { SETTLE_MS } from '../../quorum/stop/stop-facts.ts';
 import {
   findServerContainerState,
   type ParsedMemberData,
@@ -11,8 +11,7 @@ import {
 import type { EnsembleInspectionResult } from '../inspection/inspect.ts';
 import { detectDataInPods } from './data-servers.ts';
 
-/** Several inspections fit into this time. */
-const CONFIRMATION_MS = 30_000;
+const MAX_COMPARISON_ATTEMPTS = 3;
 
 /** What the inspections of one rollout have shown so far. A failed request must not undo it. */
 export interface RolloutMemory {
@@ -24,11 +23,8 @@ export interface RolloutMemory {
   readonly voterList: VoterList | null;
   /** The number of inspections that have seen an unconfirmed difference in the members' data since it was last equal. */
   readonly dataDifferences: number;
-  /**
-   * The time until which later inspections may confirm the last such difference, or null if none awaits that. It
-   * must expire, because constant writes can prevent every later comparison.
-   */
-  readonly confirmDifferenceByMs: number | null;
+  /** The number of consecutive inspections in which a write has prevented the comparison of the data. */
+  readonly interruptedComparisons: number;
   readonly clientData: DataPresence;
   /** The members that served without a vote at the first inspection. */
   readonly initialNonVoters: readonly string[] | null;
@@ -56,7 +52,7 @@ export const EMPTY_ROLLOUT_MEMORY: RolloutMemory = {
   reportingPods: new Set(),
   voterList: null,
   dataDifferences: 0,
-  confirmDifferenceByMs: null,
+  interruptedComparisons: 0,
   clientData: 'unknown',
   initialNonVoters: null,
   restarts: new Map(),
@@ -85,7 +81,9 @@ export function rememberInspection(
     voterList: doesServerStateList(inspection) ? facts.voterList : memory.voterList,
     dataDifferences:
       data.kind === 'equal' ? 0 : memory.dataDifferences + Number(data.kind === 'pending'),
-    confirmDifferenceByMs: updateConfirmationDeadline(memory.confirmDifferenceByMs, data, nowMs),
+    interruptedComparisons: isComparisonInterrupted(inspection)
+      ? memory.interruptedComparisons + 1
+      : 0,
     clientData: detectDataInPods(inspection, memory.clientData),
     initialNonVoters:
       memory.initialNonVoters ??
@@ -104,13 +102,19 @@ export function rememberInspection(
   };
 }
 
-function updateConfirmationDeadline(
-  deadlineMs: number | null,
-  { kind }: DataAgreement,
-  nowMs: number,
-): number | null {
-  if (kind === 'pending') return nowMs + CONFIRMATION_MS;
-  return kind === 'equal' || deadlineMs === null || deadlineMs <= nowMs ? null : deadlineMs;
+/**
+ * Returns true if the data must be compared again before a decision. A single write can spoil one comparison, so
+ * only several failures in a row show that the clients write constantly.
+ */
+export function needsAnotherComparison({ interruptedComparisons }: RolloutMemory): boolean {
+  return interruptedComparisons > 0 && interruptedComparisons < MAX_COMPARISON_ATTEMPTS;
+}
+
+function isComparisonInterrupted({ data, parsed }: EnsembleInspectionResult): boolean {
+  const positions = parsed.members.flatMap(
+    ({ server }) => (server && readDataReading(server))?.position ?? [],
+  );
+  return data.kind === 'not-comparable' && new Set(positions).size > 1;
 }
 
 export function doesServerStateList({ parsed }: EnsembleInspectionResult): boolean {

@@ -12,9 +12,12 @@ import { putFailingMemberFirst } from '../../../../src/cli/inspection/analyze/ve
 import type { CollectedPod } from '../../../../src/cli/inspection/collect/collection.ts';
 import { loadCollectedData } from '../../../../src/cli/inspection/collect/folder.ts';
 import { analyzeCollectedData } from '../../../../src/cli/inspection/inspect.ts';
-import { collectRolloutEvidence } from '../../../../src/cli/rollout/evidence.ts';
 import { describeRolloutMembers } from '../../../../src/cli/rollout/member-status.ts';
-import { EMPTY_ROLLOUT_MEMORY, rememberInspection } from '../../../../src/cli/rollout/memory.ts';
+import {
+  EMPTY_ROLLOUT_MEMORY,
+  needsAnotherComparison,
+  rememberInspection,
+} from '../../../../src/cli/rollout/memory.ts';
 import { zookeeper } from '../../../../src/profiles/zookeeper.ts';
 import { ADDRESSES } from '../../../commands/scan/captures.ts';
 import {
@@ -191,24 +194,26 @@ test('a rollout forgets an unconfirmed difference only once the data has been eq
   }
 });
 
-test('an unconfirmed difference delays a rollout until the data is equal, or for 30 s', async (t) => {
+test('a rollout repeats a comparison that writes interrupt twice, and then only after one has succeeded', async (t) => {
   const saved = await analyzeSaved(t, 'swapped-ports-configmap');
-  const inspect = (kind: 'pending' | 'equal' | 'not-comparable') => ({ ...saved, data: { kind } });
-  const tolerances = { onUnknownPorts: [], trustsConnections: false };
-  const suspicious = rememberInspection(EMPTY_ROLLOUT_MEMORY, inspect('pending'), 0);
-  for (const [earlier, kind, nowMs, expected] of [
-    [suspicious, 'not-comparable', 29_000, 'pending'],
-    [suspicious, 'not-comparable', 30_000, 'not-comparable'],
-    [suspicious, 'equal', 5_000, 'equal'],
-    [
-      rememberInspection(suspicious, inspect('equal'), 5_000),
-      'not-comparable',
-      10_000,
-      'not-comparable',
-    ],
-    [EMPTY_ROLLOUT_MEMORY, 'not-comparable', 0, 'not-comparable'],
-  ] as const) {
-    const memory = rememberInspection(earlier, inspect(kind), nowMs);
-    assert.equal(collectRolloutEvidence(inspect(kind), memory, tolerances).data.kind, expected);
-  }
+  const inspect = (kind: 'equal' | 'not-comparable', positions: readonly string[]) => {
+    const members = saved.parsed.members.map((member, index) => {
+      const position = positions[index];
+      const commits = { position, entries: 5, pending: 0 };
+      return {
+        ...member,
+        server: position ? { state: 'serving', role: 'follower', commits } : null,
+      };
+    });
+    return { ...saved, data: { kind }, parsed: { ...saved.parsed, members } } as typeof saved;
+  };
+  const busy = inspect('not-comparable', ['0x1', '0x2', '0x2']);
+  const idle = inspect('equal', ['0x2', '0x2', '0x2']);
+  const unread = inspect('not-comparable', []);
+  let memory = EMPTY_ROLLOUT_MEMORY;
+  const repeats = [unread, busy, busy, busy, busy, idle, busy].map((inspection) => {
+    memory = rememberInspection(memory, inspection, 0);
+    return needsAnotherComparison(memory);
+  });
+  assert.deepEqual(repeats, [false, true, true, false, false, false, true]);
 });
