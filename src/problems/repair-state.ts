@@ -70,7 +70,7 @@ export interface RepairState extends ClusterState {
   readonly confirmation: string | undefined;
 }
 
-/** Returns a state without known members, as for the manual (`any`), or for a log or a report without a cluster (`unknown`). */
+/** Returns the state for advice that cannot name any pod, such as the manual's advice or that for a single log file. */
 export function createGeneralState(code: string, quorum: Copies['quorum']): RepairState {
   return {
     quorum,

@@ -258,7 +258,7 @@ export function createRolloutClusterClient(
   }
 
   async function inspect(): Promise<RolloutState> {
-    // A single answer can afford the logs and events, which a rollout would read every few seconds.
+    // Only `--may-stop` reads the logs and events, because a rollout would read them every few seconds.
     const request = { target, overrides, debugImage, explain: mayStop !== null, policyMemory };
     const inspection = await inspectEnsemble(request, dependencies);
     const { located } = inspection;

@@ -36,7 +36,7 @@ export function defineRebuild(rebuild: Rebuild & { readonly recovery: string }):
   const { repair, ...parts } = rebuild;
   return {
     ...defineSteps(...listRebuildSteps(rebuild)),
-    // `profiles --show` has printed the parts as text since 0.9.0.
+    // Scripts may read this key from the output of `profiles --show`, although `steps` takes precedence.
     rebuild: { ...parts, ...(repair && describeRepair(repair)) },
   };
 }

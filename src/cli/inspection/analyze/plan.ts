@@ -26,7 +26,7 @@ import {
 } from './ranking.ts';
 import type { DiagnosedProblem, Health } from './schema.ts';
 
-/** Adds the changes that may have caused a failure, and selects the steps of each cause. */
+/** Adds recent changes, such as a new pod template, to the possible causes, and selects the repair steps for each cause. */
 export function planRepair(
   ranked: readonly DiagnosedProblem[],
   context: AnalysisContext,
