@@ -1059,3 +1059,9 @@
   do: Allow for two more inspections in a very short `--timeout`, and in the duration of `--may-stop`.
   gone: []
   after: 0.9.0
+- what: If no pod listens on ZooKeeper's expected client port, `rollout` refuses with `unknown-ports` while a running server may use another port, even if that server has no peers.
+  wasWrong: A server that ran standalone on an undetected client port was evicted as stopped, and rejoined with its own data.
+  why: A standalone server opens only its client port.
+  do: Name the client port with `--ports`. If the servers have not started, add `--accept-risk=unknown-ports`.
+  gone: []
+  after: 0.9.0

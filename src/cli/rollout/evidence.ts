@@ -1,10 +1,8 @@
 /** Converts an inspection of the pods to the evidence from which the stop facts are built. */
 import { getStopRequirements } from '../../collectors/server/stop-requirements.ts';
-import { isMeshProxyPort, MESH_DETECTION_PORTS } from '../../links/mesh.ts';
 import type { Report } from '../../model/report.ts';
 import { isReadable } from '../../model/server-status.ts';
 import { getTestedPort } from '../../model/test-connection.ts';
-import { isQuorum } from '../../quorum/ensemble/voter-list.ts';
 import {
   awaitDigestChecksOf,
   type DataAgreement,
@@ -12,15 +10,10 @@ import {
   type StopEvidence,
 } from '../../quorum/stop/stop-facts.ts';
 import { formatNameList } from '../../util/pure/lists.ts';
-import {
-  findServerContainerState,
-  isMemberDown,
-  type ParsedMemberData,
-} from '../inspection/analyze/evaluate-member.ts';
+import { isMemberDown, type ParsedMemberData } from '../inspection/analyze/evaluate-member.ts';
 import type { CollectedPod } from '../inspection/collect/collection.ts';
-import { listPodsOnUnknownPorts } from '../inspection/collect/ports-in-use.ts';
 import type { EnsembleInspectionResult } from '../inspection/inspect.ts';
-import { arePrimariesElsewhere, listSidecarPorts, readReplication } from './data-servers.ts';
+import { arePrimariesElsewhere, readReplication } from './data-servers.ts';
 import { doesServerStateList, getPodUid, type RolloutMemory } from './memory.ts';
 
 interface Tolerances {
@@ -182,34 +175,4 @@ function readAbsence(
   if (report?.quorum.fault === 'port-closed') return 'confirmed';
   const isRead = report === null ? probe !== null : member.unread === null;
   return isRead && doSocketsSuffice ? 'confirmed' : 'unknown';
-}
-
-/** Lists the members that seem to have no vote, but may have one on ports that are not watched. */
-export function listFailedMembersOnUnknownPorts(inspection: EnsembleInspectionResult): string[] {
-  const { collection, parsed, diagnosis, facts } = inspection;
-  const { profile } = parsed.settings;
-  const suspects = facts.members.filter(({ name, vote }) => {
-    const member = parsed.members.find((each) => each.name === name);
-    const fault = diagnosis.members.find((each) => each.name === name)?.report?.quorum.fault;
-    // With the rule `hub`, a follower on an unknown quorum port has all its listeners open.
-    const mayBeMisread =
-      profile.quorum.kind === 'hub' || fault === 'not-running' || fault === 'port-closed';
-    return (
-      vote === 'none' &&
-      mayBeMisread &&
-      member?.server === null &&
-      findServerContainerState(member)?.isRunning !== false
-    );
-  });
-  if (suspects.length === 0) return [];
-  const sidecarPorts = [...listSidecarPorts(inspection), ...MESH_DETECTION_PORTS];
-  // A port such as 15001 belongs to the proxy only in a service mesh. Otherwise the server may use it.
-  const isIgnored = (port: number): boolean =>
-    sidecarPorts.includes(port) || (hasMesh(inspection) && isMeshProxyPort(port));
-  const isQuorumAlone = (name: string): boolean =>
-    collection.pods.length === 1 ||
-    (facts.voterList !== null && isQuorum(facts.voterList, { names: new Set([name]), unnamed: 0 }));
-  return listPodsOnUnknownPorts(collection.pods, profile, isIgnored, isQuorumAlone).filter((name) =>
-    suspects.some((member) => member.name === name),
-  );
 }

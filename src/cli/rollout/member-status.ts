@@ -5,13 +5,10 @@ import { buildStopFacts, type StopFacts, type StopMember } from '../../quorum/st
 import type { DiagnosedMember, EnsembleDiagnosis } from '../inspection/analyze/schema.ts';
 import type { EnsembleInspectionResult } from '../inspection/inspect.ts';
 import { type AccessProblem, findAccessProblem } from './access-problems.ts';
-import {
-  collectRolloutEvidence,
-  findStatusGap,
-  listFailedMembersOnUnknownPorts,
-} from './evidence.ts';
+import { collectRolloutEvidence, findStatusGap } from './evidence.ts';
 import { getPodUid, type RolloutMemory } from './memory.ts';
 import { isAccepted, type RiskAcceptance } from './risks.ts';
+import { listFailedMembersOnUnknownPorts } from './unknown-ports.ts';
 
 export interface RolloutMember extends StopMember {
   /**
@@ -37,7 +34,7 @@ export interface RolloutMember extends StopMember {
   readonly awaitsVote: boolean;
   /** Whether the server accepts writes on its own, although the StatefulSet has other members. */
   readonly standalone: 'confirmed' | 'suspected' | null;
-  /** True if the server is connected with other members but does not listen on the expected ports. */
+  /** True if the server does not listen on the expected ports, but may work on others. */
   readonly usesUnknownPorts: boolean;
   /** True if the server would use other peer ports after a restart. */
   readonly hasOtherPeerPorts: boolean;

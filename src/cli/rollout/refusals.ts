@@ -237,7 +237,7 @@ function checkUnknownPorts(
   const finding =
     names.length === 1
       ? `The server in ${joinWithAnd(names)} does not listen on the expected ports, but may work on other ports.`
-      : `The servers in ${joinWithAnd(names)} are connected to each other, but do not listen on the expected ports. They may be a working quorum on other ports.`;
+      : `The servers in ${joinWithAnd(names)} do not listen on the expected ports, but may work on other ports.`;
   return {
     risk: 'unknown-ports',
     text: `${finding} ${formatRefusalRemedy('unknown-ports')}`,

@@ -266,6 +266,63 @@ for (const [ports, setup] of [
   });
 }
 
+/** Creates a pod in which only one port is open, and no server answers on the default client port. */
+function createLoneListener(
+  t: TestContext,
+  address: string,
+  port: number,
+  spec?: object,
+): FakeMember {
+  return {
+    address,
+    reads: [writeProcFolder(t, [fileText([listens(`*:${port}`)]), fileText([])])],
+    forward: { [port]: formatSrvr('standalone') },
+    ...(spec && { spec }),
+  };
+}
+
+test('a server that runs standalone on an undetected client port is not evicted', async (t) => {
+  const scenario: RolloutScenario = {
+    listMembers: () => ADDRESSES.map((address) => createLoneListener(t, address, 12181)),
+  };
+  assert.deepEqual(await runRollout(scenario), { outcome: 'unknown-ports', evicted: [] });
+  const { outcome, evicted } = await runRollout(scenario, ['--ports=client=12181']);
+  assert.deepEqual([outcome.split(',')[0], evicted], ['ran-standalone', []]);
+});
+
+test("an exporter's port does not prevent the repair of servers that have not started", async (t) => {
+  const containers = [
+    { name: 'zookeeper', image: 'zookeeper:3.9' },
+    { name: 'metrics', image: 'exporter:1', ports: [{ containerPort: 9141 }] },
+  ];
+  const healthy = createEnsemble(t);
+  const scenario: RolloutScenario = {
+    listMembers: (replaced) =>
+      healthy
+        .listMembers(replaced)
+        .map((member, at) =>
+          replaced.includes(`zookeeper-${at}`)
+            ? member
+            : createLoneListener(t, member.address, 9141, { containers }),
+        ),
+  };
+  const { outcome, evicted } = await runRollout(scenario);
+  assert.deepEqual({ outcome, evicted: evicted.toSorted() }, COMPLETE);
+});
+
+test('an undeclared port does not protect a stopped server if its peers confirm the client port', async (t) => {
+  const healthy = createEnsemble(t);
+  const scenario: RolloutScenario = {
+    listMembers: (replaced) =>
+      healthy
+        .listMembers(replaced)
+        .map((member, at) =>
+          at === 0 && replaced.length === 0 ? createLoneListener(t, member.address, 9010) : member,
+        ),
+  };
+  assert.deepEqual(await runRollout(scenario), COMPLETE);
+});
+
 test('diverged data is confirmed by two readings, and rollout refuses to restart any member', async (t) => {
   const status = formatSrvr('follower').replace('count: 5', 'count: 6');
   const scenario = createEnsemble(t, (name) => (name === 'zookeeper-1' ? { status } : {}));

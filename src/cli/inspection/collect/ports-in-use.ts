@@ -112,14 +112,14 @@ export function addPorts(profile: Profile, differences: readonly PortDifference[
 
 /**
  * Lists the pods that connect to each other on ports that the profile does not know. Those
- * connections may be a working quorum. A member that is a quorum by itself needs no peers, so its
+ * connections may be a working quorum. A member that can accept writes by itself needs no peers, so its
  * listener on such a port is enough. `isIgnored` selects the ports of the sidecars.
  */
 export function listPodsOnUnknownPorts(
   pods: readonly CollectedPod[],
   profile: Profile,
   isIgnored: (port: number) => boolean,
-  isQuorumAlone: (name: string) => boolean,
+  mayServeAlone: (name: string, port: number) => boolean,
 ): string[] {
   const known = new Set(profile.ports.flatMap(({ ports }) => ports));
   const listening = pods.map(({ reads }) => listListeningPorts(reads[1]));
@@ -137,7 +137,9 @@ export function listPodsOnUnknownPorts(
   const used = dialed.flat();
   return pods
     .filter(({ facts }, at) => {
-      const ports = isQuorumAlone(facts.name) ? unknown : used;
+      const ports = unknown.filter(
+        (port) => used.includes(port) || mayServeAlone(facts.name, port),
+      );
       return dialed[at]?.length || ports.some((port) => listening[at]?.has(port));
     })
     .map(({ facts }) => facts.name);
@@ -157,7 +159,7 @@ export function findAddressUnreachableByPortForward(
   return addresses.some((one) => isWildcard(one) || isLoopback(one)) ? undefined : addresses[0];
 }
 
-function listListeningPorts(read: PodProcSnapshot): ReadonlySet<number> {
+export function listListeningPorts(read: PodProcSnapshot): ReadonlySet<number> {
   return new Set(parseSockets(read, [])?.listeners.map(({ local }) => local.port));
 }
 

@@ -1,0 +1,75 @@
+/** Finds the servers that look stopped only because `rollout` watches the wrong ports. */
+import { isMeshProxyPort, MESH_DETECTION_PORTS } from '../../links/mesh.ts';
+import { listClientPorts, listPeerPorts } from '../../model/profile.ts';
+import { isQuorum } from '../../quorum/ensemble/voter-list.ts';
+import { findServerContainerState } from '../inspection/analyze/evaluate-member.ts';
+import { findServerContainer } from '../inspection/collect/pod-details.ts';
+import { listListeningPorts, listPodsOnUnknownPorts } from '../inspection/collect/ports-in-use.ts';
+import type { EnsembleInspectionResult } from '../inspection/inspect.ts';
+import { listDeclaredPorts, listLongRunningContainers } from '../kubernetes/pods.ts';
+import { listSidecarPorts } from './data-servers.ts';
+import { hasMesh } from './evidence.ts';
+
+/** Lists the members that seem to have no vote, but may have one on ports that are not watched. */
+export function listFailedMembersOnUnknownPorts(inspection: EnsembleInspectionResult): string[] {
+  const { collection, parsed, diagnosis, facts } = inspection;
+  const { profile } = parsed.settings;
+  const suspects = facts.members.filter(({ name, vote }) => {
+    const member = parsed.members.find((each) => each.name === name);
+    const fault = diagnosis.members.find((each) => each.name === name)?.report?.quorum.fault;
+    // With the rule `hub`, a follower on an unknown quorum port has all its listeners open.
+    const mayBeMisread =
+      profile.quorum.kind === 'hub' || fault === 'not-running' || fault === 'port-closed';
+    return (
+      vote === 'none' &&
+      mayBeMisread &&
+      member?.server === null &&
+      findServerContainerState(member)?.isRunning !== false
+    );
+  });
+  if (suspects.length === 0) return [];
+  const sidecarPorts = [...listSidecarPorts(inspection), ...MESH_DETECTION_PORTS];
+  // A port such as 15001 belongs to the proxy only in a service mesh. Otherwise the server may use it.
+  const isIgnored = (port: number): boolean =>
+    sidecarPorts.includes(port) || (hasMesh(inspection) && isMeshProxyPort(port));
+  const isQuorumAlone = (name: string): boolean =>
+    collection.pods.length === 1 ||
+    (facts.voterList !== null && isQuorum(facts.voterList, { names: new Set([name]), unnamed: 0 }));
+  const possibleClientPorts = new Map(
+    suspects.map(({ name }) => [name, listPossibleClientPorts(inspection, name)]),
+  );
+  const mayServeAlone = (name: string, port: number): boolean =>
+    isQuorumAlone(name) || possibleClientPorts.get(name)?.includes(port) === true;
+  return listPodsOnUnknownPorts(collection.pods, profile, isIgnored, mayServeAlone).filter((name) =>
+    suspects.some((member) => member.name === name),
+  );
+}
+
+/**
+ * With the rule `hub`, a server that has lost its member list runs standalone and opens only its client port.
+ * Its sockets show that it has stopped only if some pod confirms which port that is. Until then, the function
+ * lists each port of the pod that no other container, such as an exporter, declares.
+ */
+function listPossibleClientPorts(
+  { collection, located, parsed }: EnsembleInspectionResult,
+  name: string,
+): number[] {
+  const { profile } = parsed.settings;
+  const open = new Map(
+    collection.pods.map(({ facts, reads }) => [facts.name, [...listListeningPorts(reads[1])]]),
+  );
+  const ownPorts = open.get(name) ?? [];
+  const isClientPortConfirmed = [...open.values()]
+    .flat()
+    .some((port) => listClientPorts(profile).includes(port));
+  const mayRunStandalone =
+    profile.quorum.kind === 'hub' &&
+    !listPeerPorts(profile).some((port) => ownPorts.includes(port));
+  const pod = located.pods.find(({ metadata }) => metadata.name === name);
+  if (!mayRunStandalone || isClientPortConfirmed || pod === undefined) return [];
+  const server = findServerContainer(pod, profile.name);
+  const otherPorts = listLongRunningContainers(pod)
+    .filter((container) => container.name !== server?.name)
+    .flatMap(listDeclaredPorts);
+  return ownPorts.filter((one) => !otherPorts.some(({ port }) => port === one));
+}
