@@ -4,16 +4,8 @@
  */
 
 import { UsageError } from '../../config/usage-error.ts';
-import { createPolicyCheckMemory } from '../inspection/collect/closed-ports.ts';
-import { collectOrReportGap } from '../inspection/collect/gaps.ts';
 import { fetchEnsembleKubernetesObjects } from '../inspection/collect/locate.ts';
-import { readPodEvents } from '../inspection/collect/pod-events.ts';
 import type { DataCollectionDependencies } from '../inspection/collect/read-pod.ts';
-import {
-  analyzeCollectedData,
-  type EnsembleInspectionResult,
-  inspectEnsemble,
-} from '../inspection/inspect.ts';
 import { FIELD_MANAGER_FLAG } from '../kubernetes/field-manager.ts';
 import {
   DEFAULT_KUBECTL_LIMITS,
@@ -21,10 +13,8 @@ import {
   getObjects,
   type KubectlResult,
 } from '../kubernetes/kubectl.ts';
-import { parseDisruptionBudgets, parsePods } from '../kubernetes/objects.ts';
-import { listMembersWithoutPod } from '../kubernetes/stateful-set.ts';
+import { parsePods } from '../kubernetes/objects.ts';
 import { findRedundancyToRestore } from './data-plan.ts';
-import { listFailures } from './failures.ts';
 import type { HandoverObstacle, HandoverOutcome } from './handover/procedure.ts';
 import {
   checkHandovers,
@@ -32,7 +22,6 @@ import {
   type HandoverEnvironment,
   runHandover,
 } from './handover/run.ts';
-import { EMPTY_ROLLOUT_MEMORY, needsAnotherComparison, rememberInspection } from './memory.ts';
 import {
   type AdmissionFacts,
   collectAdmissionFacts,
@@ -54,16 +43,14 @@ import { isRepairing } from './revision-guard.ts';
 import { isPodSelected } from './selection.ts';
 import type { RolloutSettings } from './settings.ts';
 import { askSidecarAboutStop, type SidecarAnswer } from './sidecar-veto.ts';
-import { listSources } from './sources.ts';
-import { trackSidecarObjections, trackStandingObjections } from './standing-objections.ts';
+import { trackSidecarObjections } from './standing-objections.ts';
 import {
-  type BudgetSnapshot,
-  buildRolloutState,
   findImageError,
   fingerprintStatefulSetAndPods,
   type RolloutPod,
   type RolloutState,
 } from './state.ts';
+import { createStateReader, type OwnClaim } from './state-reader.ts';
 import type { Handover } from './step.ts';
 
 /** Why a pod was not evicted. The caller may retry later. */
@@ -121,40 +108,19 @@ export function createRolloutClusterClient(
   dependencies: DataCollectionDependencies,
   deferSignals = (work: () => Promise<HandoverOutcome>) => work(),
 ): InterruptibleClient {
-  const { name, overrides, debugImage, acceptedRisks, mayStop } = settings;
-  const { kubectl, clock, wallClock } = dependencies;
+  const { name } = settings;
+  const { kubectl, wallClock } = dependencies;
   const target = { kind: 'statefulset', name } as const;
-  const policyMemory = createPolicyCheckMemory();
-  const updateObjections = trackStandingObjections();
   const addEarlierObjections = trackSidecarObjections();
-  let memory = EMPTY_ROLLOUT_MEMORY;
-  let budgets: Promise<BudgetSnapshot | null> | undefined;
-  /** This rollout's latest record. It is kept here too, because the permission to patch is optional. */
-  let own: { readonly record: RolloutRecord | null; readonly isSaved: boolean } | undefined;
-  let lastInspection: EnsembleInspectionResult | undefined;
+  let own: OwnClaim | undefined;
   let runningHandover: Promise<HandoverOutcome> | null = null;
   let ownRestartUids: readonly string[] = [];
   let isInterrupted = false;
-
-  /**
-   * Returns the StatefulSet's newest event about a missing pod if it is a FailedCreate. The event only
-   * explains the wait, so a failure to read it, such as a missing permission, is not reported.
-   */
-  async function findCreationError(podName: string): Promise<string | null> {
-    const set = lastInspection?.located.set ?? null;
-    const [newest] = await collectOrReportGap(
-      () => {},
-      'the events',
-      [],
-      () => readPodEvents({ kubectl, gaps: new Set() }, { set, pods: [] }, podName),
-    );
-    return newest?.reason === 'FailedCreate' ? `${newest.reason}: ${newest.message}` : null;
-  }
-
-  function getInspection(): EnsembleInspectionResult {
-    if (lastInspection === undefined) throw new Error('the state has not been read yet');
-    return lastInspection;
-  }
+  const { readState, getInspection, findCreationError, hasReported } = createStateReader(
+    settings,
+    dependencies,
+    () => ({ claim: own, restartUids: ownRestartUids }),
+  );
 
   function getSetAndPods() {
     const { set, pods } = getInspection().located;
@@ -257,65 +223,15 @@ export function createRolloutClusterClient(
     return outcome;
   }
 
-  async function inspect(): Promise<RolloutState> {
-    // Only `--may-stop` reads the logs and events, because a rollout would read them every few seconds.
-    const request = { target, overrides, debugImage, explain: mayStop !== null, policyMemory };
-    const inspection = await inspectEnsemble(request, dependencies);
-    const { located } = inspection;
-    lastInspection = inspection;
-    // The budgets are read only once, because their status lags behind the pods that are replaced.
-    budgets ??= getObjects(kubectl, ['poddisruptionbudgets'], parseDisruptionBudgets).then(
-      ({ objects, failure }) => (failure === null ? { objects, ensemble: located } : null),
-    );
-    const missing = listMembersWithoutPod(located);
-    const creationErrors = new Map(
-      await Promise.all(
-        missing.map(async (each) => [each, await findCreationError(each)] as const),
-      ),
-    );
-    memory = rememberInspection(memory, inspection, clock());
-    const restartUids = [...ownRestartUids, ...readRestartUids(located.set)];
-    const context = {
-      now: wallClock(),
-      memory,
-      acceptedRisks,
-      budgets: await budgets,
-      restartUids,
-      creationErrors,
-    };
-    const built = buildRolloutState(inspection, context);
-    const prefersOwn = own !== undefined && (!own.isSaved || built.record === null);
-    const state = prefersOwn ? { ...built, record: own?.record ?? null } : built;
-    const standingObjections = updateObjections({
-      collection: inspection.collection,
-      sources: listSources(inspection),
-      listFailures(collection) {
-        const analyzed = {
-          ...inspection,
-          collection,
-          ...analyzeCollectedData(collection, overrides),
-        };
-        const earlier = { ...buildRolloutState(analyzed, context), record: state.record };
-        return listFailures(earlier, { ...settings, restartUids: new Set(), isResuming: false });
-      },
-    });
-    return { ...state, standingObjections };
-  }
-
   return {
-    async readState() {
-      for (;;) {
-        const state = await inspect();
-        if (!needsAnotherComparison(memory)) return state;
-      }
-    },
+    readState,
 
     readPreflightFacts: (pod) => collectPreflightFacts(dependencies, ...getSetAndPods(), pod.name),
 
     readAdmissionFacts: (pod) => collectAdmissionFacts(kubectl, ...getSetAndPods(), pod.name),
 
     async askSidecar({ name: podName, uid }) {
-      const pod = { name: podName, hasReported: memory.reportingPods.has(uid) };
+      const pod = { name: podName, hasReported: hasReported(uid) };
       const answer = await askSidecarAboutStop(kubectl, getInspection(), pod);
       return answer && addEarlierObjections(uid, answer);
     },
