@@ -1,4 +1,8 @@
-import { formatNamespaceFlag, quoteShellArgument } from '../util/pure/shell.ts';
+import {
+  formatNamespaceFlag,
+  formatStatefulSetTarget,
+  quoteShellArgument,
+} from '../util/pure/shell.ts';
 
 /** Formats the command that creates or updates the admission policy of a running StatefulSet. */
 export function formatPolicyCommand(
@@ -17,4 +21,9 @@ export function formatPolicyName(namespace: string | null, owner: string): strin
 
 export function formatPolicyRemoval(policyName: string): string {
   return `kubectl delete mutatingadmissionpolicybinding,mutatingadmissionpolicy ${quoteShellArgument(policyName)}`;
+}
+
+/** A policy changes only new pods, so this command replaces the running ones, one at a time. */
+export function formatRestartCommand(name: string, namespace: string | null | undefined): string {
+  return `quorum-probe rollout ${formatStatefulSetTarget({ name, namespace })} --restart`;
 }

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { formatNamespaceFlag, quoteShellArgument } from '../../util/pure/shell.ts';
+import { formatStatefulSetTarget, quoteShellArgument } from '../../util/pure/shell.ts';
 import { sanitizeLine } from '../../util/terminal.ts';
 import { formatFieldManagerFlag } from './field-manager.ts';
 import type { PodObject, StatefulSetObject } from './objects.ts';
@@ -98,15 +98,4 @@ export interface EnsemblePods {
 
 export function listMembersWithoutPod({ pods, names }: EnsemblePods): string[] {
   return names.filter((name) => !pods.some(({ metadata }) => metadata.name === name));
-}
-
-/** Names a StatefulSet and its namespace in a printed command. */
-export function formatStatefulSetTarget({
-  name,
-  namespace,
-}: {
-  readonly name: string;
-  readonly namespace?: string | null | undefined;
-}): string {
-  return quoteShellArgument(`statefulset/${name}`) + formatNamespaceFlag(namespace);
 }

@@ -1,9 +1,9 @@
 /** The messages that accompany the admission policy for an operator's resource. */
 
+import { formatRestartCommand } from '../../problems/policy-command.ts';
 import type { CustomResource, OperatorKind } from '../../profiles/operators.ts';
 import { formatNamespaceFlag, quoteShellArgument } from '../../util/pure/shell.ts';
 import { CONTAINER_NAME } from '../kubernetes/pods.ts';
-import { formatStatefulSetTarget } from '../kubernetes/stateful-set.ts';
 import { listSidecarPrerequisiteWarnings } from './advice.ts';
 import { type Advice, createNote } from './messages.ts';
 import { buildRule, buildScrapeRule, formatCreationCommand } from './separate-policy.ts';
@@ -67,11 +67,10 @@ function adviseOnRestart(
   const namespaceFlag = formatNamespaceFlag(namespace);
   const step = { level: 'note', isNextStep: true } as const;
   if (operator.statefulSet !== undefined) {
-    const target = formatStatefulSetTarget({ name: operator.statefulSet(name), namespace });
     return {
       ...step,
       text: `${reason}. To replace them, run`,
-      command: `quorum-probe rollout ${target} --restart`,
+      command: formatRestartCommand(operator.statefulSet(name), namespace),
     };
   }
   const selector = Object.entries(operator.labels(name))

@@ -1,8 +1,8 @@
 import { UsageError } from '../../config/usage-error.ts';
 import { formatLoginKeys } from '../../model/login-key.ts';
+import { formatStatefulSetTarget } from '../../util/pure/shell.ts';
 import type { StatefulSetObject } from '../kubernetes/objects.ts';
 import {
-  formatStatefulSetTarget,
   formatStrategyPatchCommand,
   hasParallelPodManagement,
   mayRecreatePodsFromOldTemplate,

@@ -13,8 +13,11 @@ import {
 } from '../../config/sources.ts';
 import { describeFileError, quote, UsageError } from '../../config/usage-error.ts';
 import { AUTO_DETECT_PROFILE } from '../../config/values.ts';
-import { formatPolicyName, formatPolicyRemoval } from '../../problems/policy-command.ts';
-import { quoteShellArgument } from '../../util/pure/shell.ts';
+import {
+  formatPolicyName,
+  formatPolicyRemoval,
+  formatRestartCommand,
+} from '../../problems/policy-command.ts';
 import { readSetOptions } from './set-option.ts';
 
 const REMOVE_OPTIONS = ['remove', 'statefulset', 'on-delete', 'helm'];
@@ -67,7 +70,7 @@ function explainPolicyRemoval(givenNamespace: string | null, names: readonly str
   const namespace = givenNamespace ?? 'NAMESPACE';
   const steps = (names.length > 0 ? names : ['NAME']).flatMap((name) => [
     formatPolicyRemoval(formatPolicyName(namespace, name)),
-    `quorum-probe rollout ${quoteShellArgument(`statefulset/${name}`)} -n ${namespace} --restart`,
+    formatRestartCommand(name, namespace),
   ]);
   return `--remove only edits manifests, and cannot delete a policy from the cluster; run ${steps.map((step) => `\`${step}\``).join(' and then ')}. If inject also printed a NetworkPolicy, see "Remove the policy" in deploy/README.md`;
 }

@@ -16,3 +16,14 @@ export function quoteShellArgument(value: string): string {
 export function formatNamespaceFlag(namespace: string | null | undefined): string {
   return namespace ? ` -n ${quoteShellArgument(namespace)}` : '';
 }
+
+/** Names a StatefulSet and its namespace in a printed command. */
+export function formatStatefulSetTarget({
+  name,
+  namespace,
+}: {
+  readonly name: string;
+  readonly namespace?: string | null | undefined;
+}): string {
+  return quoteShellArgument(`statefulset/${name}`) + formatNamespaceFlag(namespace);
+}

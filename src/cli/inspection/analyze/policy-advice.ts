@@ -1,12 +1,11 @@
 /** Explains how to repair a sidecar that an admission policy added, which no template change can do. */
 
-import { formatPolicyName } from '../../../problems/policy-command.ts';
+import { formatPolicyName, formatRestartCommand } from '../../../problems/policy-command.ts';
 import { addMissingRestart } from '../../../problems/restart-steps.ts';
 import { createStep, hasAction, type Step } from '../../../problems/steps.ts';
 import { joinWithAnd } from '../../../util/pure/lists.ts';
 import { quoteShellArgument } from '../../../util/pure/shell.ts';
 import { CONTAINER_NAME } from '../../kubernetes/pods.ts';
-import { formatStatefulSetTarget } from '../../kubernetes/stateful-set.ts';
 import { isContainerFailing } from './containers.ts';
 import { type EvaluatedMember, findServerContainerState, isInQuorum } from './evaluate-member.ts';
 import type { DiagnosedProblem } from './schema.ts';
@@ -74,10 +73,6 @@ export function adaptPolicyAdvice(
         ),
       ];
   return { ...problem, steps: [...steps, restart] };
-}
-
-export function formatRestartCommand(statefulSet: string, namespace: string | null): string {
-  return `quorum-probe rollout ${formatStatefulSetTarget({ name: statefulSet, namespace })} --restart`;
 }
 
 function hasFailingAdmittedSidecar({ details }: EvaluatedMember): boolean {

@@ -2,8 +2,11 @@
 
 import { listPartitionSteps, REPLACE_PODS } from '../../../problems/restart-steps.ts';
 import { createStep, type Step } from '../../../problems/steps.ts';
-import { formatNamespaceFlag, quoteShellArgument } from '../../../util/pure/shell.ts';
-import { formatStatefulSetTarget } from '../../kubernetes/stateful-set.ts';
+import {
+  formatNamespaceFlag,
+  formatStatefulSetTarget,
+  quoteShellArgument,
+} from '../../../util/pure/shell.ts';
 import type { ObjectOwner } from '../collect/change-history.ts';
 import type { ChangeContext, ComparedMember } from './change-members.ts';
 

@@ -1,14 +1,17 @@
 import { KEEP_RUNNING_MEMBERS, listCauseSteps } from '../../../problems/cause-remedies.ts';
 import { createStep } from '../../../problems/steps.ts';
 import { joinWithAnd } from '../../../util/pure/lists.ts';
-import { formatNamespaceFlag, quoteShellArgument } from '../../../util/pure/shell.ts';
+import {
+  formatNamespaceFlag,
+  formatStatefulSetTarget,
+  quoteShellArgument,
+} from '../../../util/pure/shell.ts';
 import { resolvePodCount } from '../../kubernetes/disruption-budget.ts';
 import { formatFieldManagerFlag } from '../../kubernetes/field-manager.ts';
 import type { ContainerObject } from '../../kubernetes/objects.ts';
 import { isQuorumProbeContainer } from '../../kubernetes/pods.ts';
 import {
   findOperatorResource,
-  formatStatefulSetTarget,
   hasParallelPodManagement,
   isPodOutdated,
   requiresManualPodReplacement,

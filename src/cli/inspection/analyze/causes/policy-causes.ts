@@ -5,6 +5,7 @@ import {
   formatPolicyCommand,
   formatPolicyName,
   formatPolicyRemoval,
+  formatRestartCommand,
 } from '../../../../problems/policy-command.ts';
 import type { Severity } from '../../../../problems/severity.ts';
 import { createStep } from '../../../../problems/steps.ts';
@@ -15,7 +16,6 @@ import {
   createDiagnosedProblem,
   type EvaluatedMember,
 } from '../evaluate-member.ts';
-import { formatRestartCommand } from '../policy-advice.ts';
 import { listOutageReasons } from '../reported-outages.ts';
 import type { DiagnosedProblem } from '../schema.ts';
 
