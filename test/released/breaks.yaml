@@ -1065,3 +1065,14 @@
   do: Name the client port with `--ports`. If the servers have not started, add `--accept-risk=unknown-ports`.
   gone: []
   after: 0.9.0
+- what: If a voter has rejoined while its server's status was unreadable, the hold relies on it only five seconds after that status has confirmed its vote.
+  wasWrong: The hold let a member go one second after a flapping voter had finished its sync.
+  why: Connections do not show when a sync ends.
+  gone: []
+  after: 0.9.0
+- what: "`profiles --show cassandra` no longer prints `rebuild` for the signature `corrupt-commit-log`."
+  wasWrong: Those steps moved the damaged segment away, including its readable writes.
+  why: The repair now keeps the segment, and lets Cassandra skip only what it cannot read.
+  do: If a script reads that key, let it read `remedy` instead.
+  gone: []
+  after: 0.9.0

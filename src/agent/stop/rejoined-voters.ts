@@ -1,5 +1,6 @@
 import type { MemberReport, QueryResults } from '../../model/evidence.ts';
 import type { Report } from '../../model/report.ts';
+import type { VoterState } from '../../model/vocabulary.ts';
 import { MEMORY_MS, SETTLE_MS } from '../../quorum/stop/stop-facts.ts';
 
 export interface TrackerDependencies {
@@ -8,6 +9,15 @@ export interface TrackerDependencies {
   /** A monotonic clock in milliseconds. */
   readonly clock: () => number;
 }
+
+interface Recovery {
+  /** The time from which a stop may rely on the voter. */
+  readonly stableAtMs: number;
+  /** True if the voter has been out, and its server has not confirmed its vote since then. */
+  readonly awaitsServer: boolean;
+}
+
+const NEVER_OUT: Recovery = { stableAtMs: 0, awaitsServer: false };
 
 /**
  * Returns a function that lists the voting members that are out of the quorum or still syncing, or
@@ -18,22 +28,27 @@ export function trackRejoinedVoters({
   clock,
   asked,
 }: TrackerDependencies): () => string[] {
-  let stableAtMs = new Map<string, number>();
+  let recoveries = new Map<string, Recovery>();
+
+  function updateRecovery(name: string, state: VoterState): Recovery {
+    const { stableAtMs, awaitsServer } = recoveries.get(name) ?? NEVER_OUT;
+    // Behind an MTU black hole, a voter rejoins and fails again. The leader keeps counting it
+    // for several seconds, and its sidecar's report of the failure is too large to arrive.
+    const isRecoveryUnconfirmed =
+      stableAtMs > clock() && hasStoppedReporting(asked(), name, clock());
+    if (state === 'out' || state === 'syncing' || isRecoveryUnconfirmed)
+      return { stableAtMs: Number.POSITIVE_INFINITY, awaitsServer: true };
+    // Connections do not show when a sync ends, so the server's first confirmation restarts the timer.
+    if (awaitsServer && isConfirmedByServer(asked(), name))
+      return { stableAtMs: clock() + SETTLE_MS, awaitsServer: false };
+    return { stableAtMs: Math.min(stableAtMs, clock() + SETTLE_MS), awaitsServer };
+  }
+
   onReport(({ ensemble: { voters } }) => {
-    stableAtMs = new Map(
-      voters.map(({ name, state }) => {
-        const previousMs = stableAtMs.get(name) ?? 0;
-        // Behind an MTU black hole, a voter rejoins and fails again. The leader keeps counting it
-        // for several seconds, and its sidecar's report of the failure is too large to arrive.
-        const isRecoveryUnconfirmed =
-          previousMs > clock() && hasStoppedReporting(asked(), name, clock());
-        if (state === 'out' || state === 'syncing' || isRecoveryUnconfirmed)
-          return [name, Number.POSITIVE_INFINITY];
-        return [name, Math.min(previousMs, clock() + SETTLE_MS)];
-      }),
-    );
+    recoveries = new Map(voters.map(({ name, state }) => [name, updateRecovery(name, state)]));
   });
-  return () => [...stableAtMs].filter(([, atMs]) => atMs > clock()).map(([name]) => name);
+  return () =>
+    [...recoveries].filter(([, { stableAtMs }]) => stableAtMs > clock()).map(([name]) => name);
 }
 
 /**
@@ -58,6 +73,11 @@ export function trackVotersMissedByPeers({
     missedAtMs = new Map([...listRecent(), ...missed.map((name) => [name, clock()] as const)]);
   });
   return () => listRecent().map(([name]) => name);
+}
+
+function isConfirmedByServer({ peers }: QueryResults, name: string): boolean {
+  const response = peers?.answer.answers.get(name);
+  return response?.kind === 'answered' && response.report.evidence === 'server';
 }
 
 /**
