@@ -23,7 +23,7 @@ export function formatPolicyRemoval(policyName: string): string {
   return `kubectl delete mutatingadmissionpolicybinding,mutatingadmissionpolicy ${quoteShellArgument(policyName)}`;
 }
 
-/** A policy changes only new pods, so this command replaces the running ones, one at a time. */
+/** Formats the command that replaces the running pods one at a time, because an admission policy changes only new pods. */
 export function formatRestartCommand(name: string, namespace: string | null | undefined): string {
   return `quorum-probe rollout ${formatStatefulSetTarget({ name, namespace })} --restart`;
 }

@@ -11,9 +11,9 @@ export interface TrackerDependencies {
 }
 
 interface Recovery {
-  /** The time from which a stop may rely on the voter. */
+  /** The time from which this voter counts towards the quorum that must remain if another member stops. */
   readonly stableAtMs: number;
-  /** True if the voter has been out, and its server has not confirmed its vote since then. */
+  /** True if the voter has been out of the quorum, and its server's status has not confirmed its return yet. */
   readonly awaitsServer: boolean;
 }
 

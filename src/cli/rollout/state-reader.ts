@@ -34,7 +34,7 @@ interface OwnChanges {
 
 interface StateReader {
   readState(): Promise<RolloutState>;
-  /** Returns the inspection behind the latest state. */
+  /** Returns the collected data and the diagnosis from which `readState` built its latest result. */
   getInspection(): EnsembleInspectionResult;
   findCreationError(podName: string): Promise<string | null>;
   /** Returns true if the sidecar of the pod has sent a report during this rollout. */

@@ -35,9 +35,7 @@ export function listFailedMembersOnUnknownPorts(inspection: EnsembleInspectionRe
   const isQuorumAlone = (name: string): boolean =>
     collection.pods.length === 1 ||
     (facts.voterList !== null && isQuorum(facts.voterList, { names: new Set([name]), unnamed: 0 }));
-  const possibleClientPorts = new Map(
-    suspects.map(({ name }) => [name, listPossibleClientPorts(inspection, name)]),
-  );
+  const possibleClientPorts = findPossibleClientPorts(inspection);
   const mayServeAlone = (name: string, port: number): boolean =>
     isQuorumAlone(name) || possibleClientPorts.get(name)?.includes(port) === true;
   return listPodsOnUnknownPorts(collection.pods, profile, isIgnored, mayServeAlone).filter((name) =>
@@ -46,30 +44,35 @@ export function listFailedMembersOnUnknownPorts(inspection: EnsembleInspectionRe
 }
 
 /**
- * With the rule `hub`, a server that has lost its member list runs standalone and opens only its client port.
- * Its sockets show that it has stopped only if some pod confirms which port that is. Until then, the function
- * lists each port of the pod that no other container, such as an exporter, declares.
+ * Returns, for each pod, the ports on which its server may accept writes alone. In a system whose followers connect
+ * only to the leader (`hub`), a server that has lost its member list runs standalone and opens only its client port.
+ * If no pod listens on the expected client port, that can be any port that no other container, such as an exporter, declares.
  */
-function listPossibleClientPorts(
-  { collection, located, parsed }: EnsembleInspectionResult,
-  name: string,
-): number[] {
+function findPossibleClientPorts({
+  collection,
+  located,
+  parsed,
+}: EnsembleInspectionResult): ReadonlyMap<string, readonly number[]> {
   const { profile } = parsed.settings;
-  const open = new Map(
+  if (profile.quorum.kind !== 'hub') return new Map();
+  const openPorts = new Map(
     collection.pods.map(({ facts, reads }) => [facts.name, [...listListeningPorts(reads[1])]]),
   );
-  const ownPorts = open.get(name) ?? [];
-  const isClientPortConfirmed = [...open.values()]
-    .flat()
-    .some((port) => listClientPorts(profile).includes(port));
-  const mayRunStandalone =
-    profile.quorum.kind === 'hub' &&
-    !listPeerPorts(profile).some((port) => ownPorts.includes(port));
-  const pod = located.pods.find(({ metadata }) => metadata.name === name);
-  if (!mayRunStandalone || isClientPortConfirmed || pod === undefined) return [];
-  const server = findServerContainer(pod, profile.name);
-  const otherPorts = listLongRunningContainers(pod)
-    .filter((container) => container.name !== server?.name)
-    .flatMap(listDeclaredPorts);
-  return ownPorts.filter((one) => !otherPorts.some(({ port }) => port === one));
+  const allOpenPorts = [...openPorts.values()].flat();
+  if (listClientPorts(profile).some((port) => allOpenPorts.includes(port))) return new Map();
+  return new Map(
+    located.pods.map((pod) => {
+      const ownPorts = openPorts.get(pod.metadata.name) ?? [];
+      const hasPeerPort = listPeerPorts(profile).some((port) => ownPorts.includes(port));
+      const server = findServerContainer(pod, profile.name);
+      const otherPorts = listLongRunningContainers(pod)
+        .filter(({ name }) => name !== server?.name)
+        .flatMap(listDeclaredPorts)
+        .map(({ port }) => port);
+      return [
+        pod.metadata.name,
+        hasPeerPort ? [] : ownPorts.filter((port) => !otherPorts.includes(port)),
+      ];
+    }),
+  );
 }

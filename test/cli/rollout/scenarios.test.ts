@@ -55,6 +55,23 @@ function createEnsemble(
   };
 }
 
+/** Creates a healthy ensemble in which `change` alters the given members until their pods are replaced. */
+function createRepairableEnsemble(
+  t: TestContext,
+  ordinals: readonly number[],
+  change: (member: FakeMember) => FakeMember,
+): RolloutScenario {
+  const healthy = createEnsemble(t);
+  return {
+    listMembers: (replaced) =>
+      healthy
+        .listMembers(replaced)
+        .map((member, at) =>
+          ordinals.includes(at) && !replaced.includes(`zookeeper-${at}`) ? change(member) : member,
+        ),
+  };
+}
+
 function createMember(
   t: TestContext,
   address: string,
@@ -115,15 +132,7 @@ test('no stop relies on a member whose election port listens on an address that 
     row(`${address}:40001`, `${LEADER}:3888`),
   ];
   const reads = [writeProcFolder(t, [fileText(sockets), fileText([])])];
-  const healthy = createEnsemble(t);
-  const scenario: RolloutScenario = {
-    listMembers: (replaced) =>
-      healthy
-        .listMembers(replaced)
-        .map((member, at) =>
-          at === 1 && !replaced.includes('zookeeper-1') ? { ...member, reads } : member,
-        ),
-  };
+  const scenario = createRepairableEnsemble(t, [1], (member) => ({ ...member, reads }));
   assert.deepEqual(await runRollout(scenario, ['--only', 'zookeeper-0']), {
     outcome: 'quorum-at-risk',
     evicted: [],
@@ -295,31 +304,17 @@ test("an exporter's port does not prevent the repair of servers that have not st
     { name: 'zookeeper', image: 'zookeeper:3.9' },
     { name: 'metrics', image: 'exporter:1', ports: [{ containerPort: 9141 }] },
   ];
-  const healthy = createEnsemble(t);
-  const scenario: RolloutScenario = {
-    listMembers: (replaced) =>
-      healthy
-        .listMembers(replaced)
-        .map((member, at) =>
-          replaced.includes(`zookeeper-${at}`)
-            ? member
-            : createLoneListener(t, member.address, 9141, { containers }),
-        ),
-  };
+  const scenario = createRepairableEnsemble(t, [0, 1, 2], ({ address }) =>
+    createLoneListener(t, address, 9141, { containers }),
+  );
   const { outcome, evicted } = await runRollout(scenario);
   assert.deepEqual({ outcome, evicted: evicted.toSorted() }, COMPLETE);
 });
 
 test('an undeclared port does not protect a stopped server if its peers confirm the client port', async (t) => {
-  const healthy = createEnsemble(t);
-  const scenario: RolloutScenario = {
-    listMembers: (replaced) =>
-      healthy
-        .listMembers(replaced)
-        .map((member, at) =>
-          at === 0 && replaced.length === 0 ? createLoneListener(t, member.address, 9010) : member,
-        ),
-  };
+  const scenario = createRepairableEnsemble(t, [0], ({ address }) =>
+    createLoneListener(t, address, 9010),
+  );
   assert.deepEqual(await runRollout(scenario), COMPLETE);
 });
 
