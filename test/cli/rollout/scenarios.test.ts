@@ -318,6 +318,14 @@ test('an undeclared port does not protect a stopped server if its peers confirm 
   assert.deepEqual(await runRollout(scenario), COMPLETE);
 });
 
+test('naming both client ports protects a standalone server whose port differs from that of its peers', async (t) => {
+  const scenario = createRepairableEnsemble(t, [0], ({ address }) =>
+    createLoneListener(t, address, 12181),
+  );
+  const { outcome, evicted } = await runRollout(scenario, ['--ports=client=2181+12181']);
+  assert.deepEqual([outcome.split(',')[0], evicted], ['ran-standalone', []]);
+});
+
 test('diverged data is confirmed by two readings, and rollout refuses to restart any member', async (t) => {
   const status = formatSrvr('follower').replace('count: 5', 'count: 6');
   const scenario = createEnsemble(t, (name) => (name === 'zookeeper-1' ? { status } : {}));
