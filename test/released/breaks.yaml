@@ -1076,3 +1076,8 @@
   do: If a script reads that key, let it read `remedy` instead.
   gone: []
   after: 0.9.0
+- what: If only the timing links a failure to a rollback of the pod template, `diagnose` reports `revision-changed` as information, without a command.
+  wasWrong: While the restored pods were still joining, it printed a rollback to the broken revision.
+  why: A rollback is usually the repair, and not the cause.
+  gone: []
+  after: 0.9.0

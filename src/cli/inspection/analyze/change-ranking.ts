@@ -137,11 +137,20 @@ function insertLikelyChanges(
 
 /** Keeps a change that probably is not the cause, because it is still what sets the failing pods apart. */
 function weakenChange({ problem, timing }: Change, isFaultObserved: boolean): DiagnosedProblem {
+  const fields = problem.evidence.map((line) => line.split(': ', 1)[0]).join(', ');
+  if (timing === 'restores') {
+    return {
+      ...problem,
+      severity: 'info',
+      summary: `The pod template was rolled back recently, which changed ${fields}.`,
+      steps: [createStep('check', 'Undo the rollback only if the pods worked before it.')],
+    };
+  }
   if (timing === 'coincides' && isFaultObserved) {
     return {
       ...problem,
       severity: 'info',
-      summary: `Only the timing links the failure to this change: ${problem.evidence.map((line) => line.split(': ', 1)[0]).join(', ')}.`,
+      summary: `Only the timing links the failure to this change: ${fields}.`,
       steps: [createStep('check', 'Revert the change only if it has led to the first cause.')],
     };
   }

@@ -39,7 +39,14 @@ export const changeHistorySchema = z.strictObject({
     uniqueFields: lines,
   }),
   /** The ControllerRevisions, newest first. */
-  revisions: list({ name: text, number: z.int(), ageMs }),
+  revisions: list({
+    name: text,
+    number: z.int(),
+    /** The time since the last write. A rollback writes a new number to an existing revision. */
+    ageMs,
+    /** Earlier releases did not save this time. */
+    creationAgeMs: ageMs.optional(),
+  }),
   comparisons: list({ from: text, to: text, fields: lines }),
   /** The ConfigMaps that were written after the installation, and the pods that use them. */
   configMaps: list({ name: text, ageMs: z.number(), owner: owner.nullable(), pods: lines }),

@@ -77,6 +77,7 @@ export async function fetchChangeHistory(
       name: one.metadata.name,
       number: one.revision,
       ageMs: getAgeMs(at, findLastWrite(one)),
+      creationAgeMs: getAgeMs(at, one.metadata.creationTimestamp),
     })),
     comparisons: compareRevisions(located, revisions),
     configMaps: configMaps.flatMap((map) => {

@@ -34,6 +34,8 @@ const DEFAULTS = {
   failing: [0],
   reason: 'CrashLoopBackOff',
   changeAgeSeconds: 100,
+  /** If true, zk-new was created before zk-old, and a rollback has made it the latest revision again. */
+  isRestored: false,
   configAgeSeconds: 9 * DAY_SECONDS,
   strategy: 'OnDelete',
 };
@@ -48,6 +50,7 @@ function createCluster(
     failing,
     reason,
     changeAgeSeconds,
+    isRestored,
     configAgeSeconds,
     strategy,
   } = { ...DEFAULTS, ...options };
@@ -102,6 +105,11 @@ function createCluster(
         name,
         ownerReferences: OWNERS,
         creationTimestamp: formatPastTime(changeAgeSeconds),
+        ...(isRestored &&
+          name === 'zk-new' && {
+            creationTimestamp: formatPastTime(DAY_SECONDS),
+            managedFields: [{ time: formatPastTime(30), fieldsV1: { 'f:revision': {} } }],
+          }),
       },
       revision: 4 + index,
       data: { spec: { template: { spec: { containers: listContainers(name) } } } },
@@ -200,6 +208,27 @@ test('the previous revision is used only if all pods failed soon after the chang
     await findChange(createCluster({ ...all, changeAgeSeconds: DAY_SECONDS })),
     undefined,
   );
+});
+
+test('the timing alone never advises undoing a rollback, also in a saved folder', async (t) => {
+  const all = { revisions: ['zk-new', 'zk-new', 'zk-new'], failing: [0, 1, 2] };
+  const cluster = createCluster({ ...all, isRestored: true });
+  const { summary, causes } = await diagnoseAsJson(cluster);
+  const change = causes.find(({ code }) => code === 'revision-changed');
+  assert.deepEqual([change?.severity, change?.commands], ['info', undefined]);
+  assert.doesNotMatch(summary, /revision/);
+  const folder = createTempFolder(t);
+  const live = await runDiagnose(cluster, [TARGET, '--save', folder]);
+  const saved = await runDiagnoseWith(['--from', folder]);
+  for (const { out } of [live, saved]) {
+    assert.match(out, /rolled back/);
+    assert.doesNotMatch(out, /rollout undo/);
+  }
+});
+
+test('a rollback is undone if its pod fails while the others work without it', async () => {
+  const change = await findChange(createCluster({ isRestored: true }));
+  assert.deepEqual(change?.commands, [UNDO, DELETE]);
 });
 
 test('a pod that cannot be created is compared through its revision', async () => {

@@ -12,6 +12,8 @@ type Timing =
   | 'separates'
   /** The members have failed since they received the change, but no member works without it. */
   | 'coincides'
+  /** The change coincides with the failure, but it is a rollback, which is usually a response to that failure. */
+  | 'restores'
   /** The members have just received the change, and may still join. */
   | 'too-early'
   /** The members have worked as they are now. */
@@ -97,7 +99,16 @@ function findRevisionChange(context: ChangeContext, revision: string): Change[] 
       ...adviseRollback(context, failing, target, timing === 'coincides'),
     ],
   });
-  return [{ problem, timing }];
+  const restores = timing === 'coincides' && wasCreatedBefore(context, revision, target);
+  return [{ problem, timing: restores ? 'restores' : timing }];
+}
+
+/** The controller reuses a revision if the template returns to it, so only the creation time shows a rollback. */
+function wasCreatedBefore({ history }: ChangeContext, revision: string, other: string): boolean {
+  const [ageMs, otherAgeMs] = [revision, other].map(
+    (one) => history.revisions.find(({ name }) => name === one)?.creationAgeMs,
+  );
+  return typeof ageMs === 'number' && typeof otherAgeMs === 'number' && ageMs > otherAgeMs;
 }
 
 /** A rollout can leave the last old pods behind, for example if it changes the peers' port or key. */
