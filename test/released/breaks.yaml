@@ -1081,3 +1081,8 @@
   why: A rollback is usually the repair, and not the cause.
   gone: []
   after: 0.9.0
+- what: "`diagnose` forgets that ZooKeeper could not listen on its own address once the server has logged that its election port is open."
+  wasWrong: A DNS error of the pod's first seconds hid the real cause, such as a wrong SASL password, until the member had joined.
+  why: The server retries that port.
+  gone: []
+  after: 0.9.0

@@ -60,6 +60,12 @@ const JOINED =
  */
 const RUNNING = /Using checkIntervalMs=|Established session 0x/.source;
 
+/**
+ * The listener of the election port retries a failed bind. Since 3.6, it logs this line after a successful one.
+ * Earlier releases log the port before each attempt.
+ */
+const ELECTION_PORT_OPEN = /is accepting connections now/.source;
+
 /** FastLeaderElection doubles its timeout, and a normal election ends before it reaches a second. */
 const LONG_ELECTION = /Notification time out: \d{4}/.source;
 
@@ -282,6 +288,7 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       pattern:
         /Exception while listening to address [\w.-]{1,253}\/<unresolved>|Unresolved address|UnresolvedAddressException/
           .source,
+      until: ELECTION_PORT_OPEN,
       title: "the member's own DNS name does not resolve",
       cause:
         'The server cannot listen for peers because DNS does not know the name in its server.N line.',
@@ -292,6 +299,7 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       pattern:
         /(?<!(?:Connect|NoRouteToHost)Exception: )(?:Cannot assign requested address|Address not available)/
           .source,
+      until: ELECTION_PORT_OPEN,
       title: "myid selects an address that is not this pod's",
       cause:
         "myid is wrong or a duplicate of another member's, or the server.N line names a Service IP.",

@@ -146,6 +146,19 @@ test('a refused JVM option outranks the error of the previous run', async () => 
   assert.equal((await scan([Buffer.from(log)])).match?.signature.code, 'jvm-option-refused');
 });
 
+for (const code of ['own-name-unresolved', 'own-address-not-local']) {
+  test(`${code} hides no later error once the server has opened its election port`, async () => {
+    const keepErrors = (log: string) => log.replace(/.* INFO .*/g, '');
+    const [attempts = ''] = readLogFixture(code).split(/.*Leaving listener thread/);
+    const [bind] = /.*is accepting connections now.*\n/.exec(readLogFixture('sasl-failed')) ?? [];
+    const later = keepErrors(readLogFixture('sasl-failed'));
+    const scanFor = async (log: string) => (await scan([Buffer.from(log)])).match?.signature.code;
+    assert.equal(await scanFor(`${attempts}${bind}${later}`), 'sasl-failed');
+    assert.equal(await scanFor(`${attempts}${later}`), code);
+    assert.equal(await scanFor(`${bind}${attempts}`), code);
+  });
+}
+
 test('a successful join supersedes earlier errors', async () => {
   assert.equal(await findCode('peer-name-unresolved', 'healthy.follower'), undefined);
   assert.equal(await findCode('corrupt-snapshot', 'healthy.leader'), undefined);
