@@ -1086,3 +1086,8 @@
   why: The server retries that port.
   gone: []
   after: 0.9.0
+- what: If only ZooKeeper's digests show diverged data, `diagnose` reports `data-diverged` once, and names the member and its repair if a majority agrees with the leader.
+  wasWrong: It reported the cause twice, and advised running `diagnose` again, which never helped if the numbers of znodes were equal.
+  why: The sidecars already name that member from the same evidence.
+  gone: []
+  after: 0.9.0

@@ -2,6 +2,7 @@
 
 import type { DataReading } from '../../model/data-readings.ts';
 import type { EnsembleView } from '../../model/ensemble.ts';
+import type { DigestGap } from '../../model/vocabulary.ts';
 import { groupBy } from '../../util/pure/collections.ts';
 
 /** How many more entries a member holds than a reference member did at the same position. */
@@ -14,6 +15,14 @@ export interface Divergence {
   /** The members that differ from a majority of the ensemble. Empty if no majority is known to agree. */
   readonly minority: readonly string[];
   readonly compared: readonly DataOffset[];
+}
+
+/** What one server reports about the comparison of its digest with the leader's. */
+interface DigestCheck {
+  readonly name: string;
+  readonly isLeader: boolean;
+  readonly hasDigestMismatch: boolean | undefined;
+  readonly digestGap: DigestGap | undefined;
 }
 
 /** The result of each server's comparison of its digest with the leader's. */
@@ -58,14 +67,24 @@ export function compareDataWithPeers(
 }
 
 export function collectDigestResults({ members, reports, leaders }: EnsembleView): DigestResults {
-  const names = members.map(({ name }) => name);
-  const differing = names.filter((name) => reports.get(name)?.digestMismatch);
+  return groupDigestChecks(
+    members.map(({ name }) => ({
+      name,
+      isLeader: leaders.includes(name),
+      hasDigestMismatch: reports.get(name)?.digestMismatch,
+      digestGap: reports.get(name)?.digestGap,
+    })),
+  );
+}
+
+export function groupDigestChecks(checks: readonly DigestCheck[]): DigestResults {
   // One member's mismatch shows that the leader sends digests, which is what `unproven` lacks.
-  const agrees = (name: string): boolean =>
-    reports.get(name)?.digestMismatch === false ||
-    reports.get(name)?.digestGap === 'unproven' ||
-    leaders.includes(name);
-  return { differing, agreeing: names.filter((name) => !differing.includes(name) && agrees(name)) };
+  const agrees = ({ isLeader, hasDigestMismatch, digestGap }: DigestCheck): boolean =>
+    !hasDigestMismatch && (hasDigestMismatch === false || digestGap === 'unproven' || isLeader);
+  return {
+    differing: checks.filter(({ hasDigestMismatch }) => hasDigestMismatch).map(({ name }) => name),
+    agreeing: checks.filter(agrees).map(({ name }) => name),
+  };
 }
 
 export function doAllDigestsMatch({ members, reports }: EnsembleView): boolean {

@@ -3,7 +3,10 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { buildResponse } from '../../collectors/envoy/fake-admin.ts';
-import { startFakeZooKeeper } from '../../collectors/zookeeper/fake-zookeeper.ts';
+import {
+  startFakeZooKeeper,
+  type ZooKeeperSettings,
+} from '../../collectors/zookeeper/fake-zookeeper.ts';
 import { listens, row } from '../../links/rows.ts';
 import {
   buildAdminResponses,
@@ -336,6 +339,29 @@ test('diverged data is confirmed by two readings, and rollout refuses to restart
   );
   assert.deepEqual(await runRollout(scenario), { outcome: 'data-diverged', evicted: [] });
 });
+
+for (const [situation, other, minority] of [
+  ['the other follower agrees with the leader', {}, 'zookeeper-0'],
+  ['the other follower does not allow hash', { allowList: ['srvr', 'mntr'] }, 'zookeeper-0'],
+  ['the other follower hides its count', { allowList: ['srvr'] }, undefined],
+  ['both followers differ from the leader', { isDiverged: true, mismatches: 3 }, undefined],
+] satisfies [string, ZooKeeperSettings, string | undefined][]) {
+  test(`a digest mismatch names ${minority ?? 'no member'} for the repair if ${situation}`, async (t) => {
+    const servers = await Promise.all(
+      [{ isDiverged: true, mismatches: 3 }, other, { mode: 'leader' }].map((settings) =>
+        startFakeZooKeeper(t, settings),
+      ),
+    );
+    const members = ADDRESSES.map((address, at) => ({
+      ...createMember(t, address, {}),
+      forward: { 2181: servers[at] ?? '' },
+    }));
+    const { causes } = await diagnoseAsJson(buildCluster({ listMembers: () => members }));
+    const [cause, ...repetitions] = causes.filter(({ code }) => code === 'data-diverged');
+    assert.deepEqual([cause?.certainty, repetitions], ['confirmed', []]);
+    assert.equal(/in (\S+), move version-2/.exec(cause?.remedy ?? '')?.[1], minority);
+  });
+}
 
 for (const [later, expected] of [
   ['', 'suspected'],

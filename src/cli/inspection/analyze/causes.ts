@@ -106,10 +106,13 @@ function listCandidates(context: CauseContext): Candidate[] {
   const down = findDownMembers(context);
   const hung = findHungMembers(context);
   const stopped = collectMembers(down);
+  const diverged = findDivergedData(context);
+  // The finders of these codes compare all members, so a single member's finding would only repeat them.
+  const ownCodes = ['ztunnel-down', ...diverged.map(({ code }) => code)];
   const findings = groupMemberProblemsByCode(
     context,
     listMemberFindings(context).filter(
-      ({ name, finding }) => !stopped.has(name) && finding.code !== 'ztunnel-down',
+      ({ name, finding }) => !stopped.has(name) && !ownCodes.includes(finding.code),
     ),
   );
   const mesh = classifyMeshCauses(
@@ -139,7 +142,7 @@ function listCandidates(context: CauseContext): Candidate[] {
   );
   const failures = podCauses.filter((cause) => !cause.follows && !restarts.includes(cause));
   return [
-    ...place('origin', [...splitBrain, ...findDivergedData(context)]),
+    ...place('origin', [...splitBrain, ...diverged]),
     // A stopped member may have started the outage, but its return cannot end it in a broken mesh.
     ...place('origin', [
       ...findFailedZtunnels(context),

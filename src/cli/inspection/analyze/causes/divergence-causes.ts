@@ -6,6 +6,7 @@ import {
   type DataOffset,
   type Divergence,
   findDivergence,
+  groupDigestChecks,
 } from '../../../../quorum/ensemble/divergence.ts';
 import type { DataAgreement } from '../../../../quorum/stop/stop-facts.ts';
 import {
@@ -20,6 +21,7 @@ import {
   createDiagnosedProblem,
   type EvaluatedMember,
   isInQuorum,
+  isLeader,
 } from '../evaluate-member.ts';
 import type { DiagnosedProblem } from '../schema.ts';
 
@@ -79,9 +81,8 @@ export function findDivergedData({ members, profile }: AnalysisContext): Diagnos
   const mismatches = listMismatches(serving);
   const compared = compareReadings(serving, members.length);
   if (compared === null && mismatches.length === 0) return [];
-  // A member reports a mismatch with its leader, which does not show which of the two is wrong.
   const { divergence, certainty }: Comparison = compared ?? {
-    divergence: { minority: [], compared: [] },
+    divergence: compareDigests(serving, members.length) ?? { minority: [], compared: [] },
     certainty: mismatches.some(({ isLasting }) => isLasting) ? 'confirmed' : 'suspected',
   };
   const isReported = mismatches.some(({ name }) => divergence.minority.includes(name));
@@ -104,6 +105,20 @@ export function findDivergedData({ members, profile }: AnalysisContext): Diagnos
       evidence: [...finding.evidence, ...mismatches.map(({ evidence }) => evidence)],
     }),
   ];
+}
+
+/** Unlike the numbers of entries, the digests also name the minority while clients write, or if only values differ. */
+function compareDigests(
+  serving: readonly EvaluatedMember[],
+  memberCount: number,
+): Divergence | null {
+  const checks = serving.map((member) => ({
+    name: member.name,
+    isLeader: isLeader(member),
+    hasDigestMismatch: member.server?.hasDigestMismatch,
+    digestGap: member.server?.digestGap,
+  }));
+  return findDivergence([], memberCount, groupDigestChecks(checks));
 }
 
 /** A difference is confirmed if the first and the last status responses both show it. */
