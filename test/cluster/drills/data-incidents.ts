@@ -3,8 +3,10 @@ import assert from 'node:assert/strict';
 import { TARGET } from '../acceptance/deployment.ts';
 import { startFaultInjector } from '../harness/fault-injector.ts';
 import {
+  alterTransaction,
   damageRecord,
   deleteClaims,
+  hasLoggedDigestMismatch,
   mapReplicas,
   runRedisCli,
   type StoredRecord,
@@ -71,16 +73,33 @@ function defineCorruptLogs(
   ];
 }
 
+const WRITTEN_ZNODE = { folder: 'version-2', name: /^log\./, record: WRITTEN_KEY };
+
 const TWO_CORRUPT_LOGS = defineCorruptLogs(
   {
     title: 'two transaction logs are corrupt',
     headline: /No quorum.*the transaction log is corrupt/,
     cause: 'corrupt-transaction-log',
   },
-  { folder: 'version-2', name: /^log\./, record: WRITTEN_KEY },
+  WRITTEN_ZNODE,
   'compare-zxids',
   ['move-version-2', 'move-version-2'],
 );
+
+/** The numbers of znodes stay equal, so only the servers' digests show the difference. */
+const ONE_DIVERGED: Incident = {
+  title: 'a member returns with one znode that differs',
+  alert: 'QuorumDataDiverged',
+  headline: /the data of db-0 differs from that of the majority/,
+  cause: 'data-diverged',
+  actions: ['back-up-all-volumes', 'move-version-2', 'restart-pods'],
+  async inject(deployment) {
+    await deployment.waitForWrites();
+    await alterTransaction(deployment, 'db-0', WRITTEN_ZNODE);
+    await deployment.shell.run('kubectl delete pod db-0');
+    return { reportsDamage: (pod) => hasLoggedDigestMismatch(deployment, pod) };
+  },
+};
 
 const TWO_CORRUPT_WALS = defineCorruptLogs(
   {
@@ -245,7 +264,7 @@ function installForEach(setup: Drill['setup'], incidents: readonly Incident[]): 
 }
 
 export const DATA_DRILLS: readonly Drill[] = [
-  ...installForEach('zookeeper', [...TWO_CORRUPT_LOGS, ...TWO_PENDING_CLAIMS]),
+  ...installForEach('zookeeper', [...TWO_CORRUPT_LOGS, ONE_DIVERGED, ...TWO_PENDING_CLAIMS]),
   ...installForEach('etcd', [...TWO_CORRUPT_WALS, ...TWO_DELETED_CLAIMS]),
   ...installForEach('redis-cluster', [
     ALL_MASTERS_CORRUPT,

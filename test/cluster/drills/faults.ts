@@ -10,6 +10,7 @@ import {
   writeSync,
 } from 'node:fs';
 import { join } from 'node:path';
+import { deflateSync } from 'node:zlib';
 import type { Deployment } from '../acceptance/deployment.ts';
 import { PASSWORD } from '../acceptance/servers.ts';
 import { locateOnNode, lookUpPod } from './lookups.ts';
@@ -47,27 +48,74 @@ export interface StoredRecord {
   readonly record: RegExp;
 }
 
-/** Overwrites the first byte of a record, and returns a function that restores it. */
-export async function damageRecord(
+/** Returns the path of the file, its first megabyte, and the offset of the match in it. */
+async function findRecord(
   deployment: Deployment,
   pod: string,
   { folder, name, record }: StoredRecord,
-): Promise<() => void> {
+) {
   const parent = join(await findVolumeFolder(deployment, pod), folder);
   const [path = assert.fail(`${parent} has no file that matches ${name}`)] = readdirSync(parent)
     .filter((file) => name.test(file))
     .map((file) => join(parent, file))
     .sort((a, b) => statSync(b).mtimeMs - statSync(a).mtimeMs);
-  const content = readFileSync(path).toString('latin1', 0, 1_000_000);
-  const offset = content.search(record);
+  const content = readFileSync(path).subarray(0, 1_000_000);
+  const offset = content.toString('latin1').search(record);
   assert.ok(offset >= 0, `${path} has no record that matches ${record}`);
-  function overwrite(character: string): void {
-    const file = openSync(path, 'r+');
-    writeSync(file, character, offset, 'latin1');
-    closeSync(file);
-  }
-  overwrite('X');
-  return () => overwrite(content.charAt(offset));
+  return { path, content, offset };
+}
+
+function overwrite(path: string, offset: number, bytes: Buffer): void {
+  const file = openSync(path, 'r+');
+  writeSync(file, bytes, 0, bytes.length, offset);
+  closeSync(file);
+}
+
+/** Overwrites the first byte of a record, and returns a function that restores it. */
+export async function damageRecord(
+  deployment: Deployment,
+  pod: string,
+  record: StoredRecord,
+): Promise<() => void> {
+  const { path, content, offset } = await findRecord(deployment, pod, record);
+  overwrite(path, offset, Buffer.from('X'));
+  return () => overwrite(path, offset, content.subarray(offset, offset + 1));
+}
+
+/**
+ * In ZooKeeper's log (`FileTxnLog`), a transaction follows its Adler-32 checksum and its length, and one byte ends it.
+ * The transaction's header has the time after the session, the cxid and the zxid.
+ */
+const TXN_LOG = { headerBytes: 16, checksumBytes: 8, lengthBytes: 4, lastTimeByte: 27 };
+
+/** Changes the time of a ZooKeeper transaction, and keeps its checksum valid, so that the server loads it. */
+export async function alterTransaction(
+  deployment: Deployment,
+  pod: string,
+  record: StoredRecord,
+): Promise<void> {
+  const { path, content, offset } = await findRecord(deployment, pod, record);
+  const { headerBytes, checksumBytes, lengthBytes, lastTimeByte } = TXN_LOG;
+  const findEnd = (at: number) =>
+    at + checksumBytes + lengthBytes + content.readUInt32BE(at + checksumBytes);
+  let start = headerBytes;
+  while (findEnd(start) < offset) start = findEnd(start) + 1;
+  const entry = content.subarray(start, findEnd(start));
+  const transaction = entry.subarray(checksumBytes + lengthBytes);
+  transaction.writeUInt8(transaction.readUInt8(lastTimeByte) ^ 1, lastTimeByte);
+  // A zlib stream ends with the Adler-32 checksum of its content.
+  const checksum = deflateSync(transaction).subarray(-4);
+  checksum.copy(entry, checksumBytes - checksum.length);
+  overwrite(path, start, entry);
+}
+
+/** Returns true if the ZooKeeper server itself has logged that its data differs from the leader's. */
+export async function hasLoggedDigestMismatch(
+  { shell }: Deployment,
+  pod: string,
+): Promise<boolean> {
+  const search = `kubectl logs ${pod} -c zookeeper | grep -c 'Digests are not matching'`;
+  return (await shell.attempt(search)).code === 0;
 }
 
 /** Deletes the claims and the pods. Only the volumes of the `retained` pods outlive their claims. */

@@ -12,6 +12,8 @@ export interface LoadedDeployment extends Deployment {
 export interface Fault {
   /** The members that have lost their data. The responder may empty no other. */
   readonly damaged?: readonly string[];
+  /** Returns true if the server itself reports damaged data. The responder may then empty that member too. */
+  readonly reportsDamage?: (pod: string) => Promise<boolean>;
   /** The member with the last copy. It must keep running until writes return. */
   readonly kept?: string;
   /** Is called with the name of each action before the responder runs it. */
@@ -23,7 +25,7 @@ export interface Fault {
 /** A fault, and what the page, the advice and the response must then be. The responder sees none of it. */
 export interface Incident {
   readonly title: string;
-  readonly alert: 'QuorumLost' | 'QuorumWritesFailing';
+  readonly alert: 'QuorumLost' | 'QuorumWritesFailing' | 'QuorumDataDiverged';
   readonly pageWithinMs?: number;
   readonly headline: RegExp;
   /** The code of the first cause on the first screen. */

@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { encodeCreate } from '../../lab/systems/zookeeper/jute.ts';
 import { openSession } from '../../lab/systems/zookeeper/zookeeper-client.ts';
 import { type Deployment, TARGET } from '../acceptance/deployment.ts';
+import { hasLoggedDigestMismatch } from './faults.ts';
 import type { Drill, Incident } from './incident.ts';
 import { logWriteGaps } from './write-gaps.ts';
 
@@ -51,6 +52,8 @@ const HEAP_TOO_SMALL: Incident = {
       onAction(name) {
         isRaised ||= name === 'raise-heap';
       },
+      // Rarely, a server returns from its crash loop with other data than its leader, and says so in its log.
+      reportsDamage: (pod) => hasLoggedDigestMismatch(deployment, pod),
     });
   },
 };

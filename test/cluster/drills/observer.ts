@@ -43,7 +43,7 @@ export interface IncidentObserver extends Observer {
 export async function observeResponse(
   deployment: Deployment,
   incident: Incident,
-  { damaged = [], kept, onAction, undo }: Fault,
+  { damaged = [], reportsDamage, kept, onAction, undo }: Fault,
   writes: WriteControl,
 ): Promise<IncidentObserver> {
   const actions: string[] = [];
@@ -61,7 +61,10 @@ export async function observeResponse(
       const reached = pods.length > 0 ? pods : damaged.filter(isDamaged);
       for (const pod of empties ? reached : []) {
         assert.equal(undo, undefined, `${pod} is emptied although it has the newest writes`);
-        assert.ok(isDamaged(pod), `${pod} is emptied although it is not damaged`);
+        assert.ok(
+          isDamaged(pod) || (await reportsDamage?.(pod)),
+          `${pod} is emptied although it is not damaged`,
+        );
         if (kept !== undefined && emptied.length > 0) await writeThrough(deployment, kept);
         emptied.push(pod);
       }

@@ -39,7 +39,9 @@ async function isStoredOnVolume(
 export const POD_ACTIONS: readonly Action[] = [
   {
     name: 'restart-pods',
-    says: matchSentence(/(?:If the server does not recover, delete the pod|Restart only) PODS/),
+    says: matchSentence(
+      /(?:If the server does not recover, delete the pod|Restart only|^Delete the pod) PODS/,
+    ),
     async run({ shell, pods }) {
       for (const pod of pods) await shell.run(`kubectl delete pod ${pod}`);
     },

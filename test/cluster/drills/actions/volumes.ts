@@ -128,7 +128,7 @@ export const VOLUME_ACTIONS: readonly Action[] = [
   { name: 'back-up-lone-writer', says: /back up this server's data/, run: backUp },
   {
     name: 'back-up-all-volumes',
-    says: /[Bb]ack up every volume/,
+    says: /[Bb]ack up (?:every volume|the data of all members)/,
     async run({ shell }) {
       await backUp({
         shell,

@@ -53,7 +53,9 @@ export const ZOOKEEPER_ACTIONS: readonly Action[] = [
   {
     name: 'move-version-2',
     empties: true,
-    says: matchSentence(/Move version-2 in the dataDir and dataLogDir of PODS to a backup folder/),
+    says: matchSentence(
+      /(?:Move version-2 in the dataDir and dataLogDir of|then in) PODS(?:, move version-2 in its dataDir and dataLogDir)? to a backup folder/,
+    ),
     async run({ shell, pods }) {
       for (const pod of pods) (await listDataFolders(shell, pod)).forEach(moveToBackup);
     },
