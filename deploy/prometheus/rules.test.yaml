@@ -1453,7 +1453,7 @@ tests:
               severity: critical
             exp_annotations:
               summary: The members of data/zk hold different data.
-              description: Members of data/zk held different numbers of entries after the same transaction, so the result of a read depends on the member. Restart no member. The diagnosis names the member in the minority. Run "quorum-probe diagnose statefulset/zk -n data" first, and "quorum-probe explain data-diverged" for the remedy.
+              description: Members of data/zk held different data after the same transaction, so the result of a read depends on the member. Restart no member. The diagnosis names the member in the minority. Run "quorum-probe diagnose statefulset/zk -n data" first, and "quorum-probe explain data-diverged" for the remedy.
 
   - name: 'A certificate that expires in three hours, one that has expired, and one that is good for long.'
     interval: 15s

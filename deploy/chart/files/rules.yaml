@@ -435,7 +435,7 @@ groups:
           description: The members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} are connected but cannot open new connections to each other. The quorum can be lost at the next election or restart, or within a minute if the mesh drains the connections. Run "quorum-probe explain QuorumAtRisk" for the remedy.
           details: Reported by:{{ range $index, $_ := printf "quorum_probe_finding{code=\"quorum-at-risk\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}. Their reports give the cause.
           runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumatrisk
-      # A member reports that the members held different numbers of entries after the same transaction.
+      # A member reports that the members held different data after the same transaction.
       - alert: QuorumDataDiverged
         expr: max by (cluster, namespace, ensemble, statefulset) (quorum_probe_finding{code="data-diverged"}) == 1
         labels:
@@ -443,7 +443,7 @@ groups:
           reason: data-diverged
         annotations:
           summary: The members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} hold different data.
-          description: Members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} held different numbers of entries after the same transaction, so the result of a read depends on the member. Restart no member. The diagnosis names the member in the minority. Run "quorum-probe {{ if $labels.namespace }}diagnose statefulset/{{ or $labels.ensemble $labels.statefulset "quorum-probe" | reReplaceAll "/.*" "" }} -n {{ $labels.namespace }}{{ else }}scan --ensemble{{ end }}" first, and "quorum-probe explain data-diverged" for the remedy.
+          description: Members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} held different data after the same transaction, so the result of a read depends on the member. Restart no member. The diagnosis names the member in the minority. Run "quorum-probe {{ if $labels.namespace }}diagnose statefulset/{{ or $labels.ensemble $labels.statefulset "quorum-probe" | reReplaceAll "/.*" "" }} -n {{ $labels.namespace }}{{ else }}scan --ensemble{{ end }}" first, and "quorum-probe explain data-diverged" for the remedy.
           runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumdatadiverged
       # For a minute, some members have been unable to reach each other while another reaches both. If that breaks
       # the quorum, QuorumLost sends the page.

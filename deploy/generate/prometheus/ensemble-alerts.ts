@@ -43,14 +43,13 @@ function buildAtRiskAlert(context: AlertContext): Alert {
 function buildDivergenceAlert({ settings, templates }: AlertContext): Alert {
   return {
     name: 'QuorumDataDiverged',
-    comment:
-      'A member reports that the members held different numbers of entries after the same transaction.',
+    comment: 'A member reports that the members held different data after the same transaction.',
     expr: `${maxBy(settings, [], `quorum_probe_finding{${matchFindings('QuorumDataDiverged')}}`)} == 1`,
     severity: 'critical',
     reason: 'data-diverged',
     explainedBy: 'data-diverged',
     summary: `The members of ${templates.ensemble} hold different data.`,
-    description: `Members of ${templates.ensemble} held different numbers of entries after the same transaction, so the result of a read depends on the member. Restart no member. The diagnosis names the member in the minority.`,
+    description: `Members of ${templates.ensemble} held different data after the same transaction, so the result of a read depends on the member. Restart no member. The diagnosis names the member in the minority.`,
   };
 }
 

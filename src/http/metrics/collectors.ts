@@ -51,7 +51,7 @@ export const serverProxyAndPeerQueryMetrics: readonly MetricDefinition[] = [
   ),
   defineGauge(
     'quorum_probe_data_diverged',
-    'Whether the server and a peer held different numbers of entries after the same transaction. NaN if no peer could be compared (--ask server,peers).',
+    'Whether the server and a peer held different data after the same transaction. NaN if no peer could be compared (--ask server,peers).',
     ({ report }) => report.quorum.dataDiverged ?? null,
   ),
   defineGauge(
