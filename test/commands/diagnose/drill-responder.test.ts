@@ -1,6 +1,7 @@
 // The drills prove a repair only if their responder does nothing but the printed steps.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { findActions } from '../../cluster/drills/actions/index.ts';
 import { createResponder } from '../../cluster/drills/responder.ts';
 import { parseScreen } from '../../cluster/drills/screen.ts';
 import type { Shell } from '../../cluster/harness/shell.ts';
@@ -82,4 +83,40 @@ test('a printed diagnose command replaces the command of the page', async () => 
 test('a step that no action carries out fails the drill, even if it starts as a check', async () => {
   for (const step of ['Rotate the keys.', 'Check the file, and delete it.'])
     await assert.rejects(respond(step), /cannot carry out this step/);
+});
+
+test('a pod that may vote is deleted only while every other member is in the quorum', async () => {
+  const text =
+    'Then delete db-0 and db-2, one pod at a time. Because such a pod may still vote, do so only while all other members are in the quorum.';
+  const [requested = assert.fail('no action matches')] = findActions(text);
+  async function listDeletions(inQuorum: readonly number[]): Promise<string[]> {
+    const items = inQuorum.map((_, at) => ({
+      metadata: {
+        name: `db-${at}`,
+        creationTimestamp: '',
+        ownerReferences: [{ kind: 'StatefulSet', name: 'db' }],
+      },
+      spec: { containers: [{ name: 'server' }] },
+      status: { podIP: `127.0.0.${at}` },
+    }));
+    const lines: string[] = [];
+    const shell: Shell = {
+      folder: '',
+      run(line) {
+        lines.push(line);
+        return Promise.resolve(line.includes('replicas') ? '3' : JSON.stringify({ items }));
+      },
+      attempt(line) {
+        const value = inQuorum[Number(/(\d):4888/.exec(line)?.[1])];
+        return Promise.resolve({ code: 0, output: `quorum_probe_in_quorum ${value}\n` });
+      },
+      start: () => assert.fail('no step starts a program'),
+    };
+    await requested.action.run({ shell, headline: '', summary: '', ...requested });
+    return lines.filter((line) => line.includes('delete'));
+  }
+  assert.deepEqual(await listDeletions([1, 1, 1]), ['kubectl delete pod db-0']);
+  assert.deepEqual(await listDeletions([1, 1, 0]), ['kubectl delete pod db-2']);
+  assert.deepEqual(await listDeletions([1, 0, 1]), []);
+  assert.deepEqual(await listDeletions([1, 0]), []);
 });

@@ -36,6 +36,21 @@ async function isStoredOnVolume(
   return (await shell.attempt(`grep -rqF ${patterns} ${folder}`)).code === 0;
 }
 
+/** Asks the sidecars, because a pod can be ready without a quorum. A missing pod is not in the quorum. */
+async function areOthersInQuorum(shell: Shell, pod: string): Promise<boolean> {
+  const replicas = await shell.run('kubectl get statefulset -o jsonpath={.items[0].spec.replicas}');
+  const others = (await listMembers(shell)).filter(
+    ({ metadata, status }) => metadata.name !== pod && status.podIP !== undefined,
+  );
+  const answers = await Promise.all(
+    others.map(({ status }) =>
+      shell.attempt(`curl -sm 3 --noproxy '*' http://${status.podIP}:4888/metrics`),
+    ),
+  );
+  const voting = answers.filter(({ output }) => /^quorum_probe_in_quorum\S* 1$/m.test(output));
+  return voting.length === Number(replicas) - 1;
+}
+
 export const POD_ACTIONS: readonly Action[] = [
   {
     name: 'restart-pods',
@@ -44,6 +59,24 @@ export const POD_ACTIONS: readonly Action[] = [
     ),
     async run({ shell, pods }) {
       for (const pod of pods) await shell.run(`kubectl delete pod ${pod}`);
+    },
+  },
+  // The responder has made that change itself.
+  {
+    name: 'accept-own-template',
+    says: /still ha(?:s|ve) an earlier template\. Check that the current one\b.* is correct\.$/,
+    run: () => Promise.resolve('continue'),
+  },
+  {
+    name: 'delete-spare-voter',
+    says: matchSentence(/^Then delete PODS.*only while all other members are in the quorum/),
+    async run({ shell, pods }) {
+      for (const pod of pods) {
+        if (!(await areOthersInQuorum(shell, pod))) continue;
+        await shell.run(`kubectl delete pod ${pod}`);
+        break;
+      }
+      return 'diagnose-again';
     },
   },
   {
@@ -78,7 +111,7 @@ export const POD_ACTIONS: readonly Action[] = [
   },
   {
     name: 'wait',
-    says: /^(?:If you have just repaired the fault, run diagnose again|Run diagnose again after a minute|Wait for the sync)/,
+    says: /^(?:If you have just repaired the fault, run diagnose again|Run diagnose again after a minute|Wait for the sync|Continue only if the new template does not repair)/,
     run: () => Promise.resolve('diagnose-again'),
   },
   {
