@@ -10,7 +10,7 @@ export interface LoadedDeployment extends Deployment {
 
 /** The state that a fault has left. */
 export interface Fault {
-  /** The members that have lost their data. The responder may empty no other. */
+  /** The members that have lost their data. The responder may empty no other, unless `reportsDamage` allows it. */
   readonly damaged?: readonly string[];
   /** Returns true if the server itself reports damaged data. The responder may then empty that member too. */
   readonly reportsDamage?: (pod: string) => Promise<boolean>;

@@ -107,12 +107,13 @@ function listCandidates(context: CauseContext): Candidate[] {
   const hung = findHungMembers(context);
   const stopped = collectMembers(down);
   const diverged = findDivergedData(context);
-  // The finders of these codes compare all members, so a single member's finding would only repeat them.
-  const ownCodes = ['ztunnel-down', ...diverged.map(({ code }) => code)];
+  // `findFailedZtunnels` and `findDivergedData` report these codes once for the whole ensemble, so the
+  // findings of single members would be duplicates.
+  const ensembleCodes = ['ztunnel-down', ...diverged.map(({ code }) => code)];
   const findings = groupMemberProblemsByCode(
     context,
     listMemberFindings(context).filter(
-      ({ name, finding }) => !stopped.has(name) && !ownCodes.includes(finding.code),
+      ({ name, finding }) => !stopped.has(name) && !ensembleCodes.includes(finding.code),
     ),
   );
   const mesh = classifyMeshCauses(

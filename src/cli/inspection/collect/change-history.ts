@@ -44,7 +44,7 @@ export const changeHistorySchema = z.strictObject({
     number: z.int(),
     /** The time since the last write. A rollback writes a new number to an existing revision. */
     ageMs,
-    /** Earlier releases did not save this time. */
+    /** The time since the revision was created. Earlier releases did not save it. */
     creationAgeMs: ageMs.optional(),
   }),
   comparisons: list({ from: text, to: text, fields: lines }),

@@ -103,7 +103,10 @@ function findRevisionChange(context: ChangeContext, revision: string): Change[] 
   return [{ problem, timing: restores ? 'restores' : timing }];
 }
 
-/** The controller reuses a revision if the template returns to it, so only the creation time shows a rollback. */
+/**
+ * After a rollback, the StatefulSet controller reuses the earlier ControllerRevision and gives it the highest
+ * number. Only its creation time then shows that it is older than the revision that it has replaced.
+ */
 function wasCreatedBefore({ history }: ChangeContext, revision: string, other: string): boolean {
   const [ageMs, otherAgeMs] = [revision, other].map(
     (one) => history.revisions.find(({ name }) => name === one)?.creationAgeMs,

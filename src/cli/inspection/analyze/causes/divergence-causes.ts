@@ -107,7 +107,10 @@ export function findDivergedData({ members, profile }: AnalysisContext): Diagnos
   ];
 }
 
-/** Unlike the numbers of entries, the digests also name the minority while clients write, or if only values differ. */
+/**
+ * Finds the diverged members from each server's own comparison of its digest, a checksum of its data, with the leader's.
+ * Counting the entries cannot find them while clients write, or if only the content of an entry differs.
+ */
 function compareDigests(
   serving: readonly EvaluatedMember[],
   memberCount: number,
