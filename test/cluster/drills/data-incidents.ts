@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { TARGET } from '../acceptance/deployment.ts';
 import { startFaultInjector } from '../harness/fault-injector.ts';
+import { deletePods } from '../harness/pod-deletion.ts';
 import {
   alterTransaction,
   damageRecord,
@@ -33,7 +34,7 @@ async function leaveSurvivorBehind<Result>(
 
 /** Returns a function that undoes the damage. */
 async function damageLogs(deployment: LoadedDeployment, record: StoredRecord) {
-  const restartPods = () => deployment.shell.run(`kubectl delete pod ${DAMAGED.join(' ')}`);
+  const restartPods = () => deletePods(deployment.namespace, ...DAMAGED);
   const repairs = await Promise.all(DAMAGED.map((pod) => damageRecord(deployment, pod, record)));
   await deployment.withoutWrites(restartPods);
   return async () => {
@@ -96,7 +97,7 @@ const ONE_DIVERGED: Incident = {
   async inject(deployment) {
     await deployment.waitForWrites();
     await alterTransaction(deployment, 'db-0', WRITTEN_ZNODE);
-    await deployment.shell.run('kubectl delete pod db-0');
+    await deletePods(deployment.namespace, 'db-0');
     return { reportsDamage: (pod) => hasLoggedDigestMismatch(deployment, pod) };
   },
 };

@@ -13,6 +13,7 @@ import { join } from 'node:path';
 import { deflateSync } from 'node:zlib';
 import type { Deployment } from '../acceptance/deployment.ts';
 import { PASSWORD } from '../acceptance/servers.ts';
+import { deletePods } from '../harness/pod-deletion.ts';
 import { locateOnNode, lookUpPod } from './lookups.ts';
 
 export function runRedisCli(
@@ -133,9 +134,8 @@ export async function deleteClaims(
         folder: await findVolumeFolder(deployment, pod),
       })),
   );
-  await run(`
-    kubectl delete pvc ${pods.map((pod) => `data-${pod}`).join(' ')} --wait=false
-    kubectl delete pod ${pods.join(' ')}`);
+  await run(`kubectl delete pvc ${pods.map((pod) => `data-${pod}`).join(' ')} --wait=false`);
+  await deletePods(deployment.namespace, ...pods);
   for (const { volume, folder } of lost) {
     await run(`kubectl delete pv ${volume}`);
     rmSync(folder, { recursive: true });

@@ -3,6 +3,7 @@ import { eventually } from '../../support/eventually.ts';
 import { START_MS } from '../harness/diagnosing.ts';
 import { runKubectl } from '../harness/kubernetes.ts';
 import { deployZooKeeper, type Setup } from '../harness/plain-zookeeper.ts';
+import { deletePods } from '../harness/pod-deletion.ts';
 
 export const LAST_POD = 'zookeeper-2';
 export const ALL_PODS = ['zookeeper-0', 'zookeeper-1', LAST_POD];
@@ -53,7 +54,7 @@ export function damageVolume(script: string, setup: Setup = {}) {
   return async (namespace: string): Promise<void> => {
     await startEnsemble(namespace, { ...PERSISTENT, ...setup });
     await runKubectl(namespace, ['exec', LAST_POD, '--', 'bash', '-ec', `cd /data; ${script}`]);
-    await runKubectl(namespace, ['delete', 'pod', LAST_POD]);
+    await deletePods(namespace, LAST_POD);
   };
 }
 

@@ -4,6 +4,7 @@ import { IMAGES } from '../harness/images.ts';
 import { runKubectl } from '../harness/kubernetes.ts';
 import { apply } from '../harness/overlay.ts';
 import { deployZooKeeper } from '../harness/plain-zookeeper.ts';
+import { deletePods } from '../harness/pod-deletion.ts';
 import { defineEtcd } from '../harness/systems.ts';
 import {
   ALL_PODS,
@@ -150,7 +151,7 @@ export const SERVER_FAULTS = {
       await startEtcd(namespace);
       // The controller creates a claim with the same name at once, and kubectl can then wait for ever.
       await runKubectl(namespace, ['delete', 'pvc/data-etcd-2', '--wait=false']);
-      await runKubectl(namespace, ['delete', 'pod/etcd-2']);
+      await deletePods(namespace, 'etcd-2');
     },
     code: 'member-data-lost',
     target: ETCD,

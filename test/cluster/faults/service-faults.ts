@@ -3,6 +3,7 @@ import { IMAGES } from '../harness/images.ts';
 import { kubectl, runKubectl } from '../harness/kubernetes.ts';
 import { apply } from '../harness/overlay.ts';
 import { deployZooKeeper } from '../harness/plain-zookeeper.ts';
+import { deletePods } from '../harness/pod-deletion.ts';
 import {
   ALL_PODS,
   changeTemplate,
@@ -62,7 +63,7 @@ export const SERVICE_FAULTS = {
     async stage(namespace) {
       await startEnsemble(namespace);
       await patchObject(namespace, 'service/zookeeper', { spec: { selector: { app: 'zk' } } });
-      await runKubectl(namespace, ['delete', 'pod', LAST_POD]);
+      await deletePods(namespace, LAST_POD);
     },
     code: 'service-without-member',
   },
@@ -70,7 +71,7 @@ export const SERVICE_FAULTS = {
     async stage(namespace) {
       await startEnsemble(namespace);
       await runKubectl(namespace, ['delete', 'service', 'zookeeper']);
-      await runKubectl(namespace, ['delete', 'pod', LAST_POD]);
+      await deletePods(namespace, LAST_POD);
     },
     code: 'service-missing',
   },
@@ -93,7 +94,7 @@ export const SERVICE_FAULTS = {
       await startEnsemble(namespace);
       await scaleDns(0);
       await kubectl(['wait', '-n', 'kube-system', 'pod', '-l', 'k8s-app=kube-dns', '--for=delete']);
-      await runKubectl(namespace, ['delete', 'pod', LAST_POD]);
+      await deletePods(namespace, LAST_POD);
     },
     async undo() {
       await scaleDns(1);

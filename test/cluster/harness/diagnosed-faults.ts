@@ -2,7 +2,7 @@ import { eventually } from '../../support/eventually.ts';
 import { HEALTHY, START_MS, waitForFirstLine, waitForHealthyDiagnosis } from './diagnosing.ts';
 import { getPod, listContainerStatuses } from './ensemble.ts';
 import type { FaultInjector } from './fault-injector.ts';
-import { runKubectl } from './kubernetes.ts';
+import { deletePods } from './pod-deletion.ts';
 
 /** The ZooKeeper ensemble into which a fault is injected. */
 export interface FaultTarget {
@@ -87,7 +87,7 @@ async function killTwoServers(target: FaultTarget): Promise<string> {
   const line = /No quorum: .*; zookeeper-0 and zookeeper-1 are not running/;
   const shown = await waitForFirstLine(namespace, { line, code: 1, withinMs: KILLED_MS, first });
   // Recreating the pods resets the restart backoff.
-  await runKubectl(namespace, ['delete', 'pod', ...victims]);
+  await deletePods(namespace, ...victims);
   await waitUntilHealthy(target);
   return shown;
 }

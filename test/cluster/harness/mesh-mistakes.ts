@@ -1,5 +1,6 @@
 import { eventually } from '../../support/eventually.ts';
 import { runKubectl } from './kubernetes.ts';
+import { deletePods } from './pod-deletion.ts';
 
 /** A mesh misconfiguration that does not affect a running ensemble immediately. */
 export interface Mistake {
@@ -50,7 +51,7 @@ export const MISTAKES: readonly Mistake[] = [
     endedBy: 'election',
     make: makeBare,
     remedy: /^Delete .*zookeeper-2.*gets an Istio sidecar/,
-    follow: (namespace) => runKubectl(namespace, ['delete', 'pod', 'zookeeper-2']),
+    follow: (namespace) => deletePods(namespace, 'zookeeper-2'),
   },
   {
     title: 'a DestinationRule without TLS, under STRICT',

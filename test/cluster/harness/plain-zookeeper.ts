@@ -4,8 +4,8 @@ import { eventually } from '../../support/eventually.ts';
 import { formatSeconds } from './case.ts';
 import { diagnose, START_MS, ZOOKEEPER } from './diagnosing.ts';
 import { IMAGES } from './images.ts';
-import { runKubectl } from './kubernetes.ts';
 import { apply } from './overlay.ts';
+import { deletePods } from './pod-deletion.ts';
 
 const FIRST_SCREEN_LINES = 12;
 
@@ -98,7 +98,7 @@ export async function deployZooKeeper(
     },
   ];
   await apply(namespace, JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
-  if (pods.length > 0) await runKubectl(namespace, ['delete', 'pod', ...pods]);
+  if (pods.length > 0) await deletePods(namespace, ...pods);
 }
 
 /** Waits until `code` is the first cause, checks that the fix is on the first screen, and returns the duration. */

@@ -8,8 +8,8 @@ import { ALL_PODS, LAST_POD, startEnsemble } from '../faults/ensemble.ts';
 import { saveFault, VIEWER, withFault, withNamespace } from '../faults/fault.ts';
 import { clusterCase } from '../harness/case.ts';
 import { diagnose, HEALTHY, START_MS, waitForFirstLine } from '../harness/diagnosing.ts';
-import { runKubectl } from '../harness/kubernetes.ts';
 import { readCodeBlocks } from '../harness/manual.ts';
+import { deletePods } from '../harness/pod-deletion.ts';
 import { openShell } from '../harness/shell.ts';
 
 clusterCase(
@@ -19,7 +19,7 @@ clusterCase(
     withNamespace(async (namespace) => {
       await startEnsemble(namespace);
       for (const pod of [null, ...ALL_PODS]) {
-        if (pod !== null) await runKubectl(namespace, ['delete', 'pod', pod]);
+        if (pod !== null) await deletePods(namespace, pod);
         await waitForFirstLine(namespace, { line: HEALTHY, code: 0, withinMs: START_MS });
         for (const args of [[], VIEWER, [], VIEWER, []]) {
           const { out, code } = await diagnose(namespace, args);
@@ -76,7 +76,7 @@ faultCase(
 );
 
 faultCase('the remedy for a hanging resize works', 'resize-hangs', async (namespace) => {
-  await runKubectl(namespace, ['delete', 'pod', 'zookeeper-0']);
+  await deletePods(namespace, 'zookeeper-0');
   // The election may end with all members in the quorum, or in the state of the next case.
   const line = /(\d) of \1 voters in quorum|zookeeper-0 .*cannot join/;
   return waitForFirstLine(namespace, { line, code: 1 });
@@ -86,7 +86,7 @@ faultCase(
   'the remedy works if only the leader has the old voter list',
   'resize-leader-has-old-list',
   async (namespace) => {
-    await runKubectl(namespace, ['delete', 'pod', 'zookeeper-1']);
+    await deletePods(namespace, 'zookeeper-1');
     return waitForFirstLine(namespace, { line: /^HEALTHY {2}4 of 4 voters in quorum/, code: 0 });
   },
 );

@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { clusterCase } from '../harness/case.ts';
 import { HEALTHY, START_MS, waitForFirstLine } from '../harness/diagnosing.ts';
 import { queryProbe, waitForReports, waitUntilHealthy } from '../harness/ensemble.ts';
-import { runKubectl } from '../harness/kubernetes.ts';
 import { apply } from '../harness/overlay.ts';
 import { expectFirstScreen } from '../harness/plain-zookeeper.ts';
+import { deletePods } from '../harness/pod-deletion.ts';
 import {
   assertSafeRollout,
   completeRollout,
@@ -55,7 +55,7 @@ clusterCase('whole', 'the sidecars and diagnose name a listener in the other add
     const duration = await expectFirstScreen(namespace, CODE, new RegExp(FIX));
 
     await apply(namespace, await renderBehindIPv6Service(namespace, FIX, MONITOR));
-    await runKubectl(namespace, ['delete', 'pod', ...PODS]);
+    await deletePods(namespace, ...PODS);
     await ledger.waitForWrites();
     await waitUntilHealthy(ensemble, START_MS);
     return `every sidecar names ${CODE}, and diagnose does in ${duration}; ${FIX} restores the quorum`;

@@ -8,6 +8,7 @@ import { assertStopWaitsForRepair, ELECTION_MS } from '../harness/hold.ts';
 import { runKubectl, startApi } from '../harness/kubernetes.ts';
 import { makeNamespace } from '../harness/namespace.ts';
 import { apply, renderExample } from '../harness/overlay.ts';
+import { deletePods } from '../harness/pod-deletion.ts';
 import { startTimeline, type Timeline } from '../harness/timeline.ts';
 import { startWriter } from '../harness/writer.ts';
 
@@ -40,7 +41,7 @@ clusterCase('whole', 'if two pods are deleted at once, one waits for the other',
   await waitUntilHealthy(ensemble, TIMEOUT_MS);
   const stopWriter = await startWriter(namespace);
   const from = timeline.now();
-  await runKubectl(namespace, ['delete', 'pod', 'zookeeper-1', 'zookeeper-2']);
+  await deletePods(namespace, 'zookeeper-1', 'zookeeper-2');
   const took = timeline.now() - from;
   await waitUntilHealthy(ensemble, TIMEOUT_MS);
   const { longestGapMs } = await stopWriter();

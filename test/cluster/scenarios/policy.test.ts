@@ -10,6 +10,7 @@ import { registerCleanup } from '../harness/cleanup.ts';
 import { IMAGES } from '../harness/images.ts';
 import { kubectl, runKubectl } from '../harness/kubernetes.ts';
 import { makeNamespace } from '../harness/namespace.ts';
+import { deletePods } from '../harness/pod-deletion.ts';
 
 /** A policy takes effect some time after it is created. */
 const TIMEOUT_MS = 120_000;
@@ -217,7 +218,7 @@ clusterCase(
       await create(buildPod(name, { ordinal, args: ordinal === 0 ? lead : follow }));
     }
     for (const ordinal of [0, 1, 2]) await waitForReadiness(name, ordinal, 'True');
-    await runKubectl(namespace, ['delete', 'pod', `${name}-dual-1`, `${name}-dual-2`]);
+    await deletePods(namespace, `${name}-dual-1`, `${name}-dual-2`);
     await waitForReadiness(name, 0, 'False');
     return 'all three pods were ready, and the last one became unready after the others were deleted';
   },

@@ -8,6 +8,7 @@ import { startFaultInjector } from '../harness/fault-injector.ts';
 import { runKubectl } from '../harness/kubernetes.ts';
 import { apply } from '../harness/overlay.ts';
 import { runPlugin } from '../harness/plugin.ts';
+import { deletePods } from '../harness/pod-deletion.ts';
 import {
   completeRollout,
   type Fixture,
@@ -148,7 +149,7 @@ clusterCase('whole', "diagnose explains a gated 3→4 that hangs in the controll
       leader !== 'zookeeper-2';
       { leader } = await ledger.waitForMembers(3)
     ) {
-      await runKubectl(namespace, ['delete', 'pod', leader]);
+      await deletePods(namespace, leader);
     }
     await apply(namespace, await renderZooKeeper({ voters: 4, inject: ['--gate'] }));
     await ledger.waitForMembers(4);
@@ -156,7 +157,7 @@ clusterCase('whole', "diagnose explains a gated 3→4 that hangs in the controll
     await sleep(OBSERVATION_MS);
     const { followers } = await ledger.waitForMembers(2);
     await waitForCause(namespace, 'voter-lists-differ');
-    await runKubectl(namespace, ['delete', 'pod', ...followers]);
+    await deletePods(namespace, ...followers);
     await runKubectl(namespace, ['rollout', 'status', TARGET, `--timeout=${TIMEOUT_MS}ms`]);
     return `deleting the follower with the old list completed the update, ${(await ledger.verify(4)).summary}`;
   }),

@@ -11,6 +11,7 @@ import { startFaultInjector } from '../harness/fault-injector.ts';
 import { runKubectl } from '../harness/kubernetes.ts';
 import { apply } from '../harness/overlay.ts';
 import { runPlugin } from '../harness/plugin.ts';
+import { deletePods } from '../harness/pod-deletion.ts';
 import {
   type CommandResult,
   type Fixture,
@@ -307,7 +308,7 @@ clusterCase('whole', 'rollout does not let a member that ran standalone rejoin w
       '/data/version-2',
       '/data/version-2.standalone',
     ]);
-    await runKubectl(namespace, ['delete', 'pod', standalone]);
+    await deletePods(namespace, standalone);
     await finishRollout(namespace);
     await assertReplacedPods(namespace, original, [standalone]);
     const { standaloneWrites, summary } = await ledger.verify(3, { allowStandalone: true });

@@ -15,6 +15,7 @@ import { kubectl, runKubectl, startApi } from '../harness/kubernetes.ts';
 import { makeNamespace } from '../harness/namespace.ts';
 import { apply } from '../harness/overlay.ts';
 import { buildPlaceholderSet } from '../harness/placeholder-set.ts';
+import { deletePods } from '../harness/pod-deletion.ts';
 
 const TIMEOUT_MS = 240_000;
 
@@ -96,7 +97,7 @@ for (const [name, args] of [
       });
       assert.deepEqual(await describeOtherPods(), otherPods);
       await apply(namespace, addProbe(manifest, ...args));
-      await runKubectl(namespace, ['delete', 'pod', `${name}-2`]);
+      await deletePods(namespace, `${name}-2`);
       await waitForRollout(name);
       await deleteSet(name);
       return 'two of three pods were untouched; the corrected manifest then rolled out';

@@ -1,9 +1,10 @@
 import { before } from 'node:test';
 import { clusterCase, formatSeconds } from '../harness/case.ts';
 import { waitUntilHealthy } from '../harness/ensemble.ts';
-import { type Api, runKubectl, startApi } from '../harness/kubernetes.ts';
+import { type Api, startApi } from '../harness/kubernetes.ts';
 import { dropNamespace, makeNamespace } from '../harness/namespace.ts';
 import { apply, renderExample } from '../harness/overlay.ts';
+import { deletePods } from '../harness/pod-deletion.ts';
 
 const PODS = ['zookeeper-0', 'zookeeper-1', 'zookeeper-2'];
 const TIMEOUT_MS = 120_000;
@@ -31,7 +32,7 @@ for (const { name, components } of VARIANTS) {
     await waitUntilHealthy({ namespace, api, pods: PODS }, TIMEOUT_MS);
     const tookMs = performance.now() - from;
     const deleted = performance.now();
-    await runKubectl(namespace, ['delete', 'pod', 'zookeeper-2', '--timeout=60s']);
+    await deletePods(namespace, 'zookeeper-2');
     const gone = (performance.now() - deleted) / 1000;
     await dropNamespace(namespace);
     if (gone > GONE_WITHIN_S) throw new Error(`the pod took ${gone} s to end`);

@@ -9,9 +9,10 @@ import {
   waitUntilHealthy,
 } from '../harness/ensemble.ts';
 import { type FaultInjector, startFaultInjector } from '../harness/fault-injector.ts';
-import { runKubectl, startApi } from '../harness/kubernetes.ts';
+import { startApi } from '../harness/kubernetes.ts';
 import { makeNamespace } from '../harness/namespace.ts';
 import { apply, renderExample } from '../harness/overlay.ts';
+import { deletePods } from '../harness/pod-deletion.ts';
 import { startTimeline, type Timeline } from '../harness/timeline.ts';
 
 const PODS = ['zookeeper-0', 'zookeeper-1', 'zookeeper-2'];
@@ -90,7 +91,7 @@ clusterCase('whole', 'a member whose pod is deleted rejoins the quorum', async (
   const victim = followers[0] ?? '';
   const { metadata } = await getPod(ensemble.namespace, victim);
   const from = timeline.now();
-  await runKubectl(ensemble.namespace, ['delete', 'pod', victim]);
+  await deletePods(ensemble.namespace, victim);
   await waitUntilHealthy(ensemble, TIMEOUT_MS);
   assert.notEqual((await getPod(ensemble.namespace, victim)).metadata.uid, metadata.uid);
   return describeDelays(from, victim);
