@@ -128,8 +128,14 @@ export function defineSentinels(program: string, label: string, credentials?: Cr
         ended: Promise.all([server.ended, sentinel.ended]).then(([, how]) => how),
       };
     },
+    // A sentinel learns of replicas from the master's INFO, which it reads every 10 s. It never learns of one
+    // that a test disconnects before then.
     async form(places) {
-      for (const place of places) await waitForPong(place, [...sentinelArguments, 'PING']);
+      const query = [...sentinelArguments, 'INFO', 'sentinel'];
+      for (const place of places)
+        await waitUntil('the sentinel knows both replicas and the other sentinels', async () =>
+          /slaves=2,sentinels=3/.test((await runCli(place, query)) ?? ''),
+        );
     },
     // A write to the master that this Sentinel names must reach a replica. Without that condition,
     // an isolated master would count as serving, although a failover discards its writes.
