@@ -11,6 +11,7 @@ import { getMember, type Member } from '../harness/members.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
 import { runInPod, type System, startInPod, waitUntil } from '../harness/system.ts';
 import { defineRedisCluster, redisSentinel } from '../systems/redis/redis.ts';
+import { waitForDiscovery } from '../systems/redis/sentinel-client.ts';
 import { waitForLoggedRemedy } from './shared/logged-remedy.ts';
 
 const skip = await checkRequirements(NEEDS.redis);
@@ -58,17 +59,8 @@ async function startServers(
   });
   await Promise.all(members.map(({ server }) => server.start()));
   await system.form?.(members);
-  for (const member of members) {
-    if (isCluster) await waitForSlots(member);
-    else await waitForDiscovery(member);
-  }
+  if (isCluster) for (const member of members) await waitForSlots(member);
   return ensemble;
-}
-
-async function waitForDiscovery(member: Member): Promise<void> {
-  await waitUntil('the sentinel knows the replicas and the other sentinels', async () =>
-    (await sendToSentinel(member, 'INFO sentinel')).includes('slaves=2,sentinels=3'),
-  );
 }
 
 /** redis-cli chooses the master of each replica. */
@@ -349,6 +341,6 @@ test('REPLICAOF, SENTINEL REMOVE and SENTINEL MONITOR join separate masters', {
   );
   for (const other of others) await send(other, `REPLICAOF ${kept.pod.address} 6379`);
   for (const other of others) await monitor(other, kept.pod.address);
-  for (const member of ensemble.members) await waitForDiscovery(member);
+  await waitForDiscovery(ensemble.members);
   for (const other of others) await waitForCopy(other, KEYS.length);
 });

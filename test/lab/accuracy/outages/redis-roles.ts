@@ -6,7 +6,7 @@ import { crash } from '../../harness/faults.ts';
 import { getMember } from '../../harness/members.ts';
 import { type Place, startInPod, waitUntil } from '../../harness/system.ts';
 import { SHARDS } from '../../systems/redis/cluster-client.ts';
-import { redisSentinel } from '../../systems/redis/redis.ts';
+import { redisSentinel, waitForPong } from '../../systems/redis/redis.ts';
 import {
   sendToRedis as send,
   sendToSentinel,
@@ -45,7 +45,10 @@ function startWithLines(
   listLines: (place: Place) => readonly string[],
 ): Promise<Cluster> {
   return startSentinels(lab, 3, {
-    form: async (places) => redisSentinel.form?.(places),
+    // The lines can keep the sentinels from ever finding the usual replicas and sentinels.
+    async form(places) {
+      for (const place of places) await waitForPong(place, ['-p', '26379', 'PING']);
+    },
     async prepare(place) {
       await redisSentinel.prepare(place);
       await appendFile(join(place.directory, file), `${listLines(place).join('\n')}\n`);

@@ -163,7 +163,7 @@ export function runCli(place: Place, command: readonly string[]): Promise<string
   return runInPod(place, ['redis-cli', ...command]);
 }
 
-function waitForPong(place: Place, command: readonly string[]): Promise<void> {
+export function waitForPong(place: Place, command: readonly string[]): Promise<void> {
   return waitUntil(
     'the server responds',
     async () => (await runCli(place, command))?.trim() === 'PONG',
