@@ -10,8 +10,7 @@ import { createEnsemble, type Ensemble } from '../harness/ensemble.ts';
 import { getMember, type Member } from '../harness/members.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
 import { runInPod, type System, startInPod, waitUntil } from '../harness/system.ts';
-import { defineRedisCluster, redisSentinel } from '../systems/redis/redis.ts';
-import { waitForDiscovery } from '../systems/redis/sentinel-client.ts';
+import { defineRedisCluster, redisSentinel, waitForSentinels } from '../systems/redis/redis.ts';
 import { waitForLoggedRemedy } from './shared/logged-remedy.ts';
 
 const skip = await checkRequirements(NEEDS.redis);
@@ -341,6 +340,6 @@ test('REPLICAOF, SENTINEL REMOVE and SENTINEL MONITOR join separate masters', {
   );
   for (const other of others) await send(other, `REPLICAOF ${kept.pod.address} 6379`);
   for (const other of others) await monitor(other, kept.pod.address);
-  await waitForDiscovery(ensemble.members);
+  await waitForSentinels(ensemble.members);
   for (const other of others) await waitForCopy(other, KEYS.length);
 });

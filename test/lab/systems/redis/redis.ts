@@ -128,15 +128,7 @@ export function defineSentinels(program: string, label: string, credentials?: Cr
         ended: Promise.all([server.ended, sentinel.ended]).then(([, how]) => how),
       };
     },
-    // A sentinel learns of replicas from the master's INFO, which it reads every 10 s. It never learns of one
-    // that a test disconnects before then.
-    async form(places) {
-      const query = [...sentinelArguments, 'INFO', 'sentinel'];
-      for (const place of places)
-        await waitUntil('the sentinel knows both replicas and the other sentinels', async () =>
-          /slaves=2,sentinels=3/.test((await runCli(place, query)) ?? ''),
-        );
-    },
+    form: (places) => waitForSentinels(places, credentials),
     // A write to the master that this Sentinel names must reach a replica. Without that condition,
     // an isolated master would count as serving, although a failover discards its writes.
     async isServing(place) {
@@ -161,6 +153,21 @@ function startRedis(
 
 export function runCli(place: Place, command: readonly string[]): Promise<string | null> {
   return runInPod(place, ['redis-cli', ...command]);
+}
+
+/**
+ * A sentinel learns of replicas from the master's INFO, which it reads every 10 s. It never learns of one that
+ * a test disconnects before then.
+ */
+export async function waitForSentinels(
+  places: readonly Place[],
+  credentials?: Credentials,
+): Promise<void> {
+  const query = [...listLoginArguments(credentials), '-p', '26379', 'INFO', 'sentinel'];
+  for (const place of places)
+    await waitUntil('the sentinel knows both replicas and the other sentinels', async () =>
+      /slaves=2,sentinels=3/.test((await runCli(place, query)) ?? ''),
+    );
 }
 
 export function waitForPong(place: Place, command: readonly string[]): Promise<void> {
