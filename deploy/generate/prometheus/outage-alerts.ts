@@ -8,6 +8,11 @@ import { listCurrentFindings, listPodsOutOfQuorum, listPodsWith } from './member
 import { QUORUM_LOST, selectContradiction, WRITES_ALONE } from './outage-records.ts';
 import { formatLabels, matchFindings, maxBy } from './promql.ts';
 
+/**
+ * The delay of a page must not depend on the ruler's default interval, which is often a minute. Amazon's
+ * managed Prometheus accepts no shorter interval than this one.
+ */
+export const PAGING_INTERVAL = '30s';
 /** An election or a failover takes less than this time. The sidecars' own timers use the same limit. */
 const UNBROKEN = '1m';
 /** A page outlasts short recoveries, restarts of the sidecars, and a change from one reason to another. */
@@ -61,6 +66,7 @@ function buildLostAlerts(context: AlertContext): readonly OutagePage[] {
   const { ensemble } = templates;
   const { hasQuorum, inMaintenance, lostReplicas, quorumLost } = records;
   const on = `on ${formatLabels(settings)}`;
+  const lost = lostReplicas.record;
   const isReported = `last_over_time(${quorumLost.record}[${EVIDENCE_WINDOW}]) == 1`;
   const summary = `${ensemble} has no quorum.`;
   const details = `Out of the quorum:${listPodsOutOfQuorum(context)}. Current findings:${listCurrentFindings(context)}.`;
@@ -85,12 +91,14 @@ function buildLostAlerts(context: AlertContext): readonly OutagePage[] {
       reason: 'all-members-out',
       explainedBy: 'all-members-out',
       comment:
-        'No member has confirmed a quorum for a minute, but no sidecar reports the loss: the servers are stopped, or the sidecars have restarted or are older than 0.7.0. The other lines leave the outage to the rules above and below, and excuse an installation or a removal.',
+        'No member has confirmed a quorum for a minute, but no sidecar reports the loss: the servers are stopped, or the sidecars have restarted or are older than 0.7.0. The other lines leave the outage to the rules above and below, and excuse an installation or a removal. The rule below takes over only after three consecutive evaluations without pods, because it misses pods that keep returning.',
       expr: [
         `${hasQuorum.record} == 0`,
         `unless ${on} (${QUORUM_LOST} == 1 or ${NAMES_REASON})`,
         `unless ${isReported}`,
-        `unless (${lostReplicas.record} and ${lostReplicas.record} offset ${UNBROKEN})`,
+        `unless (${lost} and ${lost} offset ${PAGING_INTERVAL} and ${lost} offset ${UNBROKEN}`,
+        // vmalert sees the record one evaluation late, so the three selectors can cover only two evaluations.
+        `  and count_over_time(${lost}[100s]) >= 3)`,
         `unless ${inMaintenance.record}`,
       ].join('\n'),
       for: UNBROKEN,
@@ -104,7 +112,7 @@ function buildLostAlerts(context: AlertContext): readonly OutagePage[] {
       explainedBy: 'no-pods',
       comment:
         'For a minute, the StatefulSets have wanted replicas but had no ready pod, and no sidecar has answered. This rule needs kube-state-metrics, and a sidecar that was scraped in the hour before the outage.',
-      expr: `${lostReplicas.record} > 0`,
+      expr: `${lost} > 0`,
       for: UNBROKEN,
       summary,
       description: `None of the {{ $value }} desired pods of ${ensemble} is ready, and Prometheus reaches none of its sidecars. The pods cannot be created, scheduled or started.`,

@@ -4,7 +4,7 @@ import type { Alert, AlertContext } from './alert.ts';
 import { buildEnsembleAlerts } from './ensemble-alerts.ts';
 import { buildMemberAlerts } from './member-alerts.ts';
 import { buildLegacyRecordingRules } from './member-records.ts';
-import { buildOutageAlerts } from './outage-alerts.ts';
+import { buildOutageAlerts, PAGING_INTERVAL } from './outage-alerts.ts';
 import { buildProbeAlerts, buildRemovedAlert } from './probe-alerts.ts';
 import type { RecordingRule } from './promql.ts';
 import { buildRecordingRules } from './records.ts';
@@ -31,11 +31,6 @@ export interface RuleFile {
   readonly groups: readonly Group<RecordingRule | AlertingRule>[];
 }
 
-/**
- * The delay of a page must not depend on the ruler's default interval, which is often a minute. Amazon's
- * managed Prometheus accepts no shorter interval than this one.
- */
-const PAGING_INTERVAL = '30s';
 /** Prometheus forgets a series after five minutes, so a group must run more often than that. */
 const SLOW_INTERVAL = '2m';
 

@@ -114,6 +114,26 @@ export const CRASH_LOOPS: readonly History[] = (
   ),
 );
 
+/** No server ever starts. The period decides which evaluations see a sidecar, and which see none. */
+export const POD_CRASH_LOOPS: readonly History[] = (
+  [
+    [40, 40],
+    [40, 20],
+    [50, 10],
+    [70, 20],
+  ] as const
+).map(([goneSeconds, presentSeconds]) =>
+  defineOutage(
+    `all pods keep crashing with their sidecars, which run for ${presentSeconds} s of ${goneSeconds + presentSeconds}`,
+    repeat(
+      Math.ceil(480 / (goneSeconds + presentSeconds)),
+      [goneSeconds, ALL_DOWN],
+      [presentSeconds, withReplicas(0, ALL_STOPPED)],
+    ),
+    WITH_KUBE,
+  ),
+);
+
 const CHANGING_OUTAGES: readonly History[] = [
   ...CRASH_LOOPS,
   defineOutage('short pauses', repeat(9, [35, HEALTHY], [30, LOST]).slice(1)),
@@ -162,11 +182,7 @@ const CHANGING_OUTAGES: readonly History[] = [
     ],
     WITH_KUBE,
   ),
-  defineOutage(
-    'all pods keep crashing with their sidecars',
-    repeat(6, [40, ALL_DOWN], [40, withReplicas(0, ALL_STOPPED)]),
-    WITH_KUBE,
-  ),
+  ...POD_CRASH_LOOPS,
   defineOutage('all pods restart during a lost quorum', [
     [180, LOST],
     [45, NO_PODS],

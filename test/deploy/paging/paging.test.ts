@@ -8,7 +8,7 @@ import test from 'node:test';
 import { skipWithout } from '../../support/tools.ts';
 import { deployFolder } from '../render.ts';
 import { listHistories } from './all-histories.ts';
-import { CRASH_LOOPS, UNBROKEN_OUTAGES } from './histories.ts';
+import { CRASH_LOOPS, POD_CRASH_LOOPS, UNBROKEN_OUTAGES } from './histories.ts';
 import type { History } from './history.ts';
 import { listRandomRuns, listRuns } from './input-series.ts';
 import {
@@ -73,6 +73,14 @@ test('a crash loop that stops most writes sends a page within four minutes', { s
   for (const { history, delaySeconds = Infinity } of results)
     assert.ok(delaySeconds + GROUP_WAIT_SECONDS <= 240, `${history.name}: ${delaySeconds} s`);
 });
+
+for (const stack of [DEFAULT_STACK, 'Results arrive one evaluation late'] as const) {
+  test(`pods that keep crashing with their sidecars page in each alignment: ${stack}`, {
+    skip,
+  }, () => {
+    assert.deepEqual(listFaults(scoreRuns(RULES, STACKS[stack], listRuns(POD_CRASH_LOOPS))), []);
+  });
+}
 
 /** Every stack must get these histories right. */
 const BASICS = ['a lost quorum', 'a primary is full', 'two leaders', 'a slow election'];
