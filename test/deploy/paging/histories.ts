@@ -250,7 +250,8 @@ const FAULTS_OF_ONE_MEMBER: readonly History[] = [
     'one server keeps crashing, and the others hold an election',
     repeat(6, [60, pods(STOPPED, IN, LEADER)], [15, HEALTHY]).toSpliced(7, 0, [20, LOST]),
   ),
-  defineHarmless('two slow elections', repeat(2, [41, LOST], [10, HEALTHY])),
+  // A recovery can be missed if it is shorter than one scrape interval plus one evaluation interval.
+  defineHarmless('two slow elections', repeat(2, [41, LOST], [45, HEALTHY])),
   defineHarmless('one member flaps', repeat(8, [40, PARTITIONED], [25, HEALTHY])),
   defineHarmless('one member is partitioned, and then all scrapes fail', [
     [180, PARTITIONED],
