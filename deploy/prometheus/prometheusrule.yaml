@@ -215,12 +215,15 @@ spec:
             description: The members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} have been unable to form a majority for a minute, or they keep losing it. Stopped pods, the network and full disks are common causes. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe {{ if $labels.namespace }}diagnose statefulset/{{ or $labels.ensemble $labels.statefulset "quorum-probe" | reReplaceAll "/.*" "" }} -n {{ $labels.namespace }}{{ else }}scan --ensemble{{ end }}" first, and "quorum-probe explain no-majority" for the remedy.
             details: Out of the quorum:{{ range $index, $_ := printf "quorum_probe_in_quorum{cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 0" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}. Current findings:{{ range $index, $_ := printf "quorum_probe_finding{severity!=\"info\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ .Labels.code }} on {{ or .Labels.pod .Labels.instance }}{{ else }} none{{ end }}.
         # No member has confirmed a quorum for a minute, but no sidecar reports the loss: the servers are stopped, or
-        # the sidecars have restarted or are older than 0.7.0. The other lines leave the outage to the rules above and
-        # below, and excuse an installation or a removal. The rule below takes over only after three consecutive
-        # evaluations without pods, because it misses pods that keep returning.
+        # the sidecars have restarted or are older than 0.7.0. The record combines the results of two groups, so it can
+        # be absent for one evaluation when the pods leave or return. The second line bridges that gap while no pod is
+        # ready. The other lines leave the outage to the rules above and below, and excuse an installation or a
+        # removal. The rule below takes over only after three consecutive evaluations without pods, because it misses
+        # pods that keep returning.
         - alert: QuorumLost
           expr: |-
-            cluster_namespace_ensemble:has_quorum:max == 0
+            (cluster_namespace_ensemble:has_quorum:max
+              or last_over_time(cluster_namespace_ensemble:has_quorum:max[70s]) and cluster_namespace_ensemble:ready_replicas:sum == 0) == 0
             unless on (cluster, namespace, ensemble, statefulset) (quorum_probe_quorum_lost == 1 or quorum_probe_writes_blocked == 1 and quorum_probe_quorum_lost)
             unless last_over_time(cluster_namespace_ensemble:quorum_probe_quorum_lost:max[10m]) == 1
             unless (cluster_namespace_ensemble:lost_replicas:sum and cluster_namespace_ensemble:lost_replicas:sum offset 30s and cluster_namespace_ensemble:lost_replicas:sum offset 1m

@@ -28,7 +28,9 @@ test('the rules pass their unit tests', { skip }, () => {
 test('the unit tests fail if a rule is broken', { skip }, () => {
   const folder = mkdtempSync(join(tmpdir(), 'quorum-probe-rules-'));
   try {
-    const broken = readFileSync(rulesFile, 'utf8').replace(/has_quorum:max == 0$/m, '$& + 1');
+    const rules = readFileSync(rulesFile, 'utf8');
+    const broken = rules.replace(/has_quorum:max\[70s\]\).* == 0$/m, '$& + 1');
+    assert.notEqual(broken, rules, 'the pattern no longer finds the rule for all-members-out');
     writeFileSync(join(folder, 'rules.yaml'), broken);
     // One of the tests is enough to show that, and takes a fraction of the time.
     const suite = z

@@ -1093,7 +1093,7 @@
   after: 0.9.0
 - what: "`QuorumLost` fires with the reason `all-members-out` if all pods keep disappearing and returning without a quorum."
   wasWrong: With kube-state-metrics, some periods of such a loop never paged, such as 40 s without pods and 20 s with them.
-  why: The rule left the outage to the reason `no-pods`, which needs a whole minute without a sidecar.
+  why: The rule started its minute again whenever the pods left or returned, and the reason `no-pods` needs a whole minute without a sidecar.
   do: Apply the new rules.
   gone: []
   after: 0.9.0

@@ -210,12 +210,15 @@ groups:
           details: Out of the quorum:{{ range $index, $_ := printf "quorum_probe_in_quorum{cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 0" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}. Current findings:{{ range $index, $_ := printf "quorum_probe_finding{severity!=\"info\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ .Labels.code }} on {{ or .Labels.pod .Labels.instance }}{{ else }} none{{ end }}.
           runbook_url: https://quorum-probe.example.com/RUNBOOK.md#quorumlost
       # No member has confirmed a quorum for a minute, but no sidecar reports the loss: the servers are stopped, or
-      # the sidecars have restarted or are older than 0.7.0. The other lines leave the outage to the rules above and
-      # below, and excuse an installation or a removal. The rule below takes over only after three consecutive
-      # evaluations without pods, because it misses pods that keep returning.
+      # the sidecars have restarted or are older than 0.7.0. The record combines the results of two groups, so it can
+      # be absent for one evaluation when the pods leave or return. The second line bridges that gap while no pod is
+      # ready. The other lines leave the outage to the rules above and below, and excuse an installation or a
+      # removal. The rule below takes over only after three consecutive evaluations without pods, because it misses
+      # pods that keep returning.
       - alert: QuorumLost
         expr: |-
-          cluster_namespace_ensemble:has_quorum:max == 0
+          (cluster_namespace_ensemble:has_quorum:max
+            or last_over_time(cluster_namespace_ensemble:has_quorum:max[70s]) and cluster_namespace_ensemble:ready_replicas:sum == 0) == 0
           unless on (cluster, namespace, ensemble, statefulset) (quorum_probe_quorum_lost == 1 or quorum_probe_writes_blocked == 1 and quorum_probe_quorum_lost)
           unless last_over_time(cluster_namespace_ensemble:quorum_probe_quorum_lost:max[10m]) == 1
           unless (cluster_namespace_ensemble:lost_replicas:sum and cluster_namespace_ensemble:lost_replicas:sum offset 30s and cluster_namespace_ensemble:lost_replicas:sum offset 1m

@@ -64,7 +64,7 @@ function buildTwoLeadersAlert(context: AlertContext): OutagePage {
 function buildLostAlerts(context: AlertContext): readonly OutagePage[] {
   const { settings, templates, records } = context;
   const { ensemble } = templates;
-  const { hasQuorum, inMaintenance, lostReplicas, quorumLost } = records;
+  const { hasQuorum, inMaintenance, lostReplicas, quorumLost, readyReplicas } = records;
   const on = `on ${formatLabels(settings)}`;
   const lost = lostReplicas.record;
   const isReported = `last_over_time(${quorumLost.record}[${EVIDENCE_WINDOW}]) == 1`;
@@ -91,9 +91,10 @@ function buildLostAlerts(context: AlertContext): readonly OutagePage[] {
       reason: 'all-members-out',
       explainedBy: 'all-members-out',
       comment:
-        'No member has confirmed a quorum for a minute, but no sidecar reports the loss: the servers are stopped, or the sidecars have restarted or are older than 0.7.0. The other lines leave the outage to the rules above and below, and excuse an installation or a removal. The rule below takes over only after three consecutive evaluations without pods, because it misses pods that keep returning.',
+        'No member has confirmed a quorum for a minute, but no sidecar reports the loss: the servers are stopped, or the sidecars have restarted or are older than 0.7.0. The record combines the results of two groups, so it can be absent for one evaluation when the pods leave or return. The second line bridges that gap while no pod is ready. The other lines leave the outage to the rules above and below, and excuse an installation or a removal. The rule below takes over only after three consecutive evaluations without pods, because it misses pods that keep returning.',
       expr: [
-        `${hasQuorum.record} == 0`,
+        `(${hasQuorum.record}`,
+        `  or last_over_time(${hasQuorum.record}[70s]) and ${readyReplicas.record} == 0) == 0`,
         `unless ${on} (${QUORUM_LOST} == 1 or ${NAMES_REASON})`,
         `unless ${isReported}`,
         `unless (${lost} and ${lost} offset ${PAGING_INTERVAL} and ${lost} offset ${UNBROKEN}`,

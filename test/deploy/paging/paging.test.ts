@@ -18,7 +18,7 @@ import {
   listLeaderChanges,
 } from './leader-changes.ts';
 import { GROUP_WAIT_SECONDS, type Result, readPagingRules, scoreRuns } from './score.ts';
-import { SCRAPE_INTERVALS_SECONDS, STACKS, type Stack } from './stacks.ts';
+import { GROUP_ORDERS, SCRAPE_INTERVALS_SECONDS, STACKS, type Stack } from './stacks.ts';
 
 type StackName = keyof typeof STACKS;
 
@@ -74,11 +74,9 @@ test('a crash loop that stops most writes sends a page within four minutes', { s
     assert.ok(delaySeconds + GROUP_WAIT_SECONDS <= 240, `${history.name}: ${delaySeconds} s`);
 });
 
-for (const stack of [DEFAULT_STACK, 'Results arrive one evaluation late'] as const) {
-  test(`pods that keep crashing with their sidecars page in each alignment: ${stack}`, {
-    skip,
-  }, () => {
-    assert.deepEqual(listFaults(scoreRuns(RULES, STACKS[stack], listRuns(POD_CRASH_LOOPS))), []);
+for (const [name, stack] of Object.entries(GROUP_ORDERS)) {
+  test(`pods that keep crashing with their sidecars always page: ${name}`, { skip }, () => {
+    assert.deepEqual(listFaults(scoreRuns(RULES, stack, listRuns(POD_CRASH_LOOPS))), []);
   });
 }
 

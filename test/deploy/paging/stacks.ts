@@ -62,3 +62,29 @@ export const STACKS = {
   'All sidecars are 0.6.0': { ...DEFAULT, releases: ['0.6.0', '0.6.0', '0.6.0'] },
   'All sidecars are 0.5.0': { ...DEFAULT, releases: ['0.5.0', '0.5.0', '0.5.0'] },
 } as const satisfies Readonly<Record<string, Stack>>;
+
+function orderGroups(order: (replicas: Rule[], others: Rule[]) => Rule[]): Stack {
+  const readsReplicas = ({ record = '' }: Rule): boolean => /_owner:|_replicas:/.test(record);
+  return {
+    ...DEFAULT,
+    changeRules: (rules) =>
+      order(
+        rules.filter(readsReplicas),
+        rules.filter((rule) => !readsReplicas(rule)),
+      ),
+  };
+}
+
+/**
+ * A ruler chooses the moment at which it evaluates each group, so the records of the replicas can be newer or
+ * older than the others. Within a group, vmalert sees each result one evaluation late.
+ */
+export const GROUP_ORDERS: Readonly<Record<string, Stack>> = {
+  'Prometheus reads the replicas first': DEFAULT,
+  'Prometheus reads the replicas last': orderGroups((replicas, others) => [...others, ...replicas]),
+  'vmalert reads the replicas first': orderGroups((replicas, others) => [
+    ...replicas.toReversed(),
+    ...others.toReversed(),
+  ]),
+  'vmalert reads the replicas last': STACKS['Results arrive one evaluation late'],
+};
