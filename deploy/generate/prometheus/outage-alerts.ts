@@ -6,7 +6,7 @@ import { type AlertContext, type Page, SPLIT_BRAIN_CAUTION } from './alert.ts';
 import { countConcurrentWriters, FREQUENT_SAMPLES } from './concurrent-writers.ts';
 import { listCurrentFindings, listPodsOutOfQuorum, listPodsWith } from './member-lists.ts';
 import { QUORUM_LOST, selectContradiction, WRITES_ALONE } from './outage-records.ts';
-import { formatLabels, matchFindings, maxBy } from './promql.ts';
+import { formatLabels, matchFindings, maxBy, type RecordingRule } from './promql.ts';
 
 /**
  * The delay of a page must not depend on the ruler's default interval, which is often a minute. Amazon's
@@ -66,7 +66,6 @@ function buildLostAlerts(context: AlertContext): readonly OutagePage[] {
   const { ensemble } = templates;
   const { hasQuorum, inMaintenance, lostReplicas, quorumLost, readyReplicas } = records;
   const on = `on ${formatLabels(settings)}`;
-  const lost = lostReplicas.record;
   const isReported = `last_over_time(${quorumLost.record}[${EVIDENCE_WINDOW}]) == 1`;
   const summary = `${ensemble} has no quorum.`;
   const details = `Out of the quorum:${listPodsOutOfQuorum(context)}. Current findings:${listCurrentFindings(context)}.`;
@@ -97,9 +96,7 @@ function buildLostAlerts(context: AlertContext): readonly OutagePage[] {
         `  or last_over_time(${hasQuorum.record}[70s]) and ${readyReplicas.record} == 0) == 0`,
         `unless ${on} (${QUORUM_LOST} == 1 or ${NAMES_REASON})`,
         `unless ${isReported}`,
-        `unless (${lost} and ${lost} offset ${PAGING_INTERVAL} and ${lost} offset ${UNBROKEN}`,
-        // vmalert sees the record one evaluation late, so the three selectors can cover only two evaluations.
-        `  and count_over_time(${lost}[100s]) >= 3)`,
+        `unless ${selectLostThreeTimes(lostReplicas)}`,
         `unless ${inMaintenance.record}`,
       ].join('\n'),
       for: UNBROKEN,
@@ -113,12 +110,24 @@ function buildLostAlerts(context: AlertContext): readonly OutagePage[] {
       explainedBy: 'no-pods',
       comment:
         'For a minute, the StatefulSets have wanted replicas but had no ready pod, and no sidecar has answered. This rule needs kube-state-metrics, and a sidecar that was scraped in the hour before the outage.',
-      expr: `${lost} > 0`,
+      expr: `${lostReplicas.record} > 0`,
       for: UNBROKEN,
       summary,
       description: `None of the {{ $value }} desired pods of ${ensemble} is ready, and Prometheus reaches none of its sidecars. The pods cannot be created, scheduled or started.`,
     },
   ];
+}
+
+/**
+ * Selects the ensembles that had lost all pods at each of the last three evaluations, which is when the alert
+ * with the reason `no-pods` fires. On vmalert, the newest sample of a recording rule can be one evaluation old.
+ * The selector without an offset then returns the same sample as the next one, so the query also counts the samples.
+ */
+function selectLostThreeTimes({ record }: RecordingRule): string {
+  return [
+    `(${record} and ${record} offset ${PAGING_INTERVAL} and ${record} offset ${UNBROKEN}`,
+    `  and count_over_time(${record}[100s]) >= 3)`,
+  ].join('\n');
 }
 
 function buildWritesFailingAlerts(context: AlertContext): readonly OutagePage[] {
