@@ -1,4 +1,5 @@
 import type { Report } from '../../../src/model/report.ts';
+import { getErrorMessage } from '../../../src/util/pure/errors.ts';
 import { eventually } from '../../support/eventually.ts';
 import { type Api, startApi } from './kubernetes.ts';
 
@@ -78,6 +79,7 @@ export interface Pod {
       readonly type: string;
       readonly status: string;
       readonly lastTransitionTime?: string;
+      readonly message?: string;
     }[];
     readonly containerStatuses?: readonly ContainerStatus[];
     readonly initContainerStatuses?: readonly ContainerStatus[];
@@ -127,17 +129,15 @@ export async function waitUntilHealthy(
     what: `all pods of ${namespace} are ready and healthy`,
     withinMs,
     async check() {
-      const states = await Promise.all(
-        pods.map(async (name) => {
-          const [pod, report] = await Promise.all([
-            getPod(namespace, name),
-            fetchReport(ensemble, name),
-          ]);
-          return { name, pod, report };
-        }),
+      const results = await Promise.allSettled(pods.map((name) => readHealthyPod(ensemble, name)));
+      // Every pod is named, because an ordered StatefulSet lacks a pod if an earlier one is stuck.
+      const problems = results.flatMap((result) =>
+        result.status === 'rejected' ? [getErrorMessage(result.reason).trim()] : [],
       );
-      const wrong = states.find(({ pod, report }) => !isReady(pod) || report.verdict !== 'healthy');
-      if (wrong !== undefined) throw new Error(describe(wrong.name, wrong.pod, wrong.report));
+      if (problems.length > 0) throw new Error(problems.join('\n'));
+      const states = results.flatMap((result) =>
+        result.status === 'fulfilled' ? [result.value] : [],
+      );
       const listPodsWithRole = (role: string) =>
         states.filter(({ report }) => report.role === role).map(({ name }) => name);
       const [leader, ...more] = listPodsWithRole('leader');
@@ -148,7 +148,27 @@ export async function waitUntilHealthy(
   });
 }
 
-function describe(name: string, pod: Pod, { verdict, role, findings }: Report): string {
-  const found = findings.map(({ code }) => code).join(', ') || 'none';
-  return `${name}: ready ${isReady(pod)}, ${role}, ${verdict}, findings: ${found}`;
+/** Returns the report of a ready and healthy pod. Otherwise it throws what Kubernetes and the sidecar say about the pod. */
+async function readHealthyPod(
+  ensemble: Ensemble,
+  name: string,
+): Promise<{ name: string; report: Report }> {
+  const pod = await getPod(ensemble.namespace, name);
+  const report = await fetchReport(ensemble, name).catch((error: unknown) => {
+    throw new Error(`${name}: ${describePod(pod)}; ${getErrorMessage(error)}`, { cause: error });
+  });
+  if (isReady(pod) && report.verdict === 'healthy') return { name, report };
+  throw new Error(`${name}: ${describePod(pod)}; ${report.role}, ${summarizeReport(report)}`);
+}
+
+function describePod(pod: Pod): string {
+  const conditions = (pod.status.conditions ?? [])
+    .filter(({ status }) => status !== 'True')
+    .map(({ type, message = 'no message' }) => `not ${type} (${message})`);
+  const containers = listContainerStatuses(pod)
+    .filter(({ state, restartCount }) => state.waiting !== undefined || restartCount > 0)
+    .map(({ name, state, restartCount }) =>
+      [name, state.waiting?.reason ?? 'started', `after ${restartCount} restarts`].join(' '),
+    );
+  return [isReady(pod) ? 'pod ready' : 'pod not ready', ...conditions, ...containers].join(', ');
 }
