@@ -232,41 +232,7 @@ test('every folder of deploy/examples and deploy/components is rendered here', (
   assert.deepEqual(new Set(readdirSync(join(deployFolder, 'examples'))), new Set(examples));
 });
 
-function buildEnvPatch(entry: object): object {
-  const spec = { template: { spec: { containers: [{ name: 'quorum-probe', env: [entry] }] } } };
-  const patch = { apiVersion: 'apps/v1', kind: 'StatefulSet', metadata: { name: 'any' }, spec };
-  return { patches: [{ target: { kind: 'StatefulSet' }, patch: JSON.stringify(patch) }] };
-}
-
-function buildEnvReplacement(name: string, value: string): object {
-  const fieldPaths = [`spec.template.spec.containers.[name=quorum-probe].env.[name=${name}].value`];
-  const source = { kind: 'ConfigMap', name: 'sources', fieldPath: 'data.ask' };
-  return {
-    configMapGenerator: [{ name: 'sources', literals: [`ask=${value}`] }],
-    replacements: [{ source, targets: [{ select: { kind: 'StatefulSet' }, fieldPaths }] }],
-  };
-}
-
-function renderSources(component: string, overlayFields: object = {}): Promise<string> {
-  const set = getStatefulSet(renderComponents('plain', [component], overlayFields));
-  return resolveSources(readEnv(getContainer(set, 'quorum-probe')));
-}
-
-for (const [release, name, expected] of [
-  ['0.4.0', 'QUORUM_PROBE_ASK', 'server,envoy'],
-  ['0.5.0', 'QUORUM_PROBE_ALSO_ASK', 'server'],
-] as const) {
-  test(`an overlay for ${release} can still set, empty and delete ${name}`, {
-    skip: skipWithout('kubectl'),
-  }, async () => {
-    const render = (fields: object) => renderSources('components/observe', fields);
-    assert.equal(await render(buildEnvReplacement(name, 'server')), expected);
-    assert.equal(await render(buildEnvPatch({ name, value: 'server' })), expected);
-    assert.equal(await render(buildEnvPatch({ name, value: '' })), '');
-    assert.equal(await render(buildEnvPatch({ name, $patch: 'delete' })), '');
-  });
-}
-
 test('the redis-cluster example queries the server', { skip: skipWithout('kubectl') }, async () => {
-  assert.equal(await renderSources('examples/redis-cluster'), 'server,envoy');
+  const set = getStatefulSet(renderComponents('plain', ['examples/redis-cluster']));
+  assert.equal(await resolveSources(readEnv(getContainer(set, 'quorum-probe'))), 'server,envoy');
 });

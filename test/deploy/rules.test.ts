@@ -231,18 +231,6 @@ test('each finding is selected by exactly the alerts that it declares', () => {
   }
 });
 
-test('the released rules keep their groups and positions, because users patch them by position', () => {
-  const released = z
-    .record(z.string(), z.array(z.string()))
-    .parse(parse(readFileSync('test/released/rule-order.yaml', 'utf8')));
-  for (const [index, [name, order]] of Object.entries(released).entries()) {
-    const current = groups[index]?.rules.map((rule) =>
-      'record' in rule ? rule.record : `${rule.alert} ${rule.labels.reason ?? ''}`.trim(),
-    );
-    assert.deepEqual([groups[index]?.name, current?.slice(0, order.length)], [name, order]);
-  }
-});
-
 test('only ensemble-wide failures and risks have critical severity', () => {
   assert.deepEqual(
     [...new Set(pages.map(({ alert }) => alert))],

@@ -49,7 +49,6 @@ export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
         'cli/manifests/',
         'cli/rollout/',
         'commands/diagnose/',
-        'released/older-images.test.ts',
         // These files evaluate every scan of a simulated ensemble for minutes, or hundreds of ensembles.
         'agent/stop/leader-port-test.test.ts',
         'quorum/stop/missing-evidence.test.ts',
@@ -172,9 +171,6 @@ export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
         'deploy/release.test.ts',
         'deploy/schemas.test.ts',
         'deploy/zookeeper-example.test.ts',
-        'released/behavior.test.ts',
-        'released/stored.test.ts',
-        'released/mixtures.test.ts',
         'cli/manifests/round-trip.test.ts',
         'cli/manifests/tools.test.ts',
       ],

@@ -1,6 +1,5 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { readIntendedBreaks, renderUpgradeNotes } from '../../../test/released/breaks.ts';
 import { renderCriticalAlerts, renderPageRoute } from './alerts-markdown.ts';
 import { renderFindings } from './findings-markdown.ts';
 import { renderListingFormats } from './listings-markdown.ts';
@@ -27,11 +26,6 @@ export interface GeneratedBlock {
 }
 
 export const GENERATED_BLOCKS: readonly GeneratedBlock[] = [
-  ...[...new Set(readIntendedBreaks().map(({ after }) => after))].map((version) => ({
-    page: 'CHANGELOG.md',
-    name: `upgrading-from-${version}`,
-    text: renderUpgradeNotes(version),
-  })),
   { page: 'README.md', name: 'monitoring-container', text: renderMonitoringContainer() },
   { page: 'README.md', name: 'statefulset', text: renderStatefulSetFields() },
   { page: 'deploy/README.md', name: 'page-route', text: renderPageRoute() },

@@ -1,4 +1,4 @@
-// Runs `diagnose` with each set of RBAC permissions that DIAGNOSE.md documents or has documented.
+// Runs `diagnose` with each set of RBAC permissions that DIAGNOSE.md documents.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
@@ -8,9 +8,9 @@ import {
   pod,
   withObjects,
   withPod,
-} from '../cli/inspection/fake-cluster.ts';
-import { ADDRESSES } from '../commands/scan/captures.ts';
-import { createLeaderReport } from '../http/sample-report.ts';
+} from '../../cli/inspection/fake-cluster.ts';
+import { createLeaderReport } from '../../http/sample-report.ts';
+import { ADDRESSES } from '../scan/captures.ts';
 
 const BROKEN_POD = 'zookeeper-1';
 const CONTAINERS = [
