@@ -112,6 +112,7 @@ export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
         'commands/rollout-program.test.ts',
         // This file starts many shells, which is slow from a large shared process.
         'commands/completion.test.ts',
+        'released/names.test.ts',
         'runner/ci.test.ts',
         'runner/file-process.test.ts',
         'qualify/resume.test.ts',
