@@ -29,7 +29,7 @@ jobs:
         run: |
           kubectl apply --dry-run=server -k deploy/examples/zookeeper
           helm template quorum-probe deploy/chart \
-            --set scrape.kind=ConfigMap,rules.kind=ConfigMap,networkPolicy.enabled=true |
+            --set scrape.kind=ConfigMap,rules.kind=ConfigMap |
             kubectl apply --dry-run=server -f -
       - name: Inject the probe into a StatefulSet and wait for the rollout
         run: |

@@ -32,13 +32,3 @@ dashboard:
   labels:
     grafana_dashboard: "1"
   annotations: {}
-
-# Use `quorum-probe inject --prometheus-namespace` instead. This policy lets Prometheus and the other
-# sidecars reach port 4888, but it selects every pod with a sidecar in the namespace. It blocks all
-# other ports of each such pod that has no NetworkPolicy of its own.
-networkPolicy:
-  enabled: false
-  # The namespaces that get the policy. The default is the release's namespace.
-  namespaces: []
-  # The namespace that Prometheus runs in.
-  prometheusNamespace: monitoring

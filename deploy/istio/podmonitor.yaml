@@ -40,10 +40,6 @@ spec:
             - __meta_kubernetes_pod_label_quorum_probe_ensemble
           regex: (.+)
           targetLabel: ensemble
-        # The first release used this label. It stays for existing alerts and dashboards.
-        - sourceLabels:
-            - ensemble
-          targetLabel: statefulset
       metricRelabelings:
         # The agent also serves the proxy's metrics and its own, which begin with istio_agent_.
         - sourceLabels:

@@ -12,7 +12,6 @@ route:
         - cluster
         - namespace
         - ensemble
-        - statefulset
       group_wait: 30s
       group_interval: 1m
     - receiver: tickets
@@ -23,7 +22,6 @@ route:
         - cluster
         - namespace
         - ensemble
-        - statefulset
       group_wait: 30s
       group_interval: 5m
 receivers:
@@ -38,7 +36,6 @@ inhibit_rules:
       - cluster
       - namespace
       - ensemble
-      - statefulset
   - source_matchers:
       - alertname="QuorumLost"
     target_matchers:
@@ -47,7 +44,6 @@ inhibit_rules:
       - cluster
       - namespace
       - ensemble
-      - statefulset
   - source_matchers:
       - alertname="QuorumWritesFailing"
     target_matchers:
@@ -56,7 +52,6 @@ inhibit_rules:
       - cluster
       - namespace
       - ensemble
-      - statefulset
   - source_matchers:
       - alertname="QuorumNoLeader"
     target_matchers:
@@ -65,7 +60,6 @@ inhibit_rules:
       - cluster
       - namespace
       - ensemble
-      - statefulset
   - source_matchers:
       - alertname="QuorumSplitBrainRisk"
     target_matchers:
@@ -74,7 +68,6 @@ inhibit_rules:
       - cluster
       - namespace
       - ensemble
-      - statefulset
   - source_matchers:
       - alertname="QuorumMarginZero"
     target_matchers:
@@ -83,7 +76,6 @@ inhibit_rules:
       - cluster
       - namespace
       - ensemble
-      - statefulset
   - source_matchers:
       - alertname="QuorumMembersMissing"
     target_matchers:
@@ -92,7 +84,6 @@ inhibit_rules:
       - cluster
       - namespace
       - ensemble
-      - statefulset
   - source_matchers:
       - alertname="QuorumPartialPartition"
     target_matchers:
@@ -101,7 +92,6 @@ inhibit_rules:
       - cluster
       - namespace
       - ensemble
-      - statefulset
   - source_matchers:
       - alertname="QuorumProcessHung"
     target_matchers:
@@ -110,7 +100,6 @@ inhibit_rules:
       - cluster
       - namespace
       - ensemble
-      - statefulset
   - source_matchers:
       - alertname="QuorumMemberOut"
     target_matchers:
@@ -119,7 +108,6 @@ inhibit_rules:
       - cluster
       - namespace
       - ensemble
-      - statefulset
       - pod
   - source_matchers:
       - alertname="QuorumMemberUnknown"
@@ -129,7 +117,6 @@ inhibit_rules:
       - cluster
       - namespace
       - ensemble
-      - statefulset
       - pod
   - source_matchers:
       - alertname="QuorumCriticalFinding"
@@ -139,7 +126,6 @@ inhibit_rules:
       - cluster
       - namespace
       - ensemble
-      - statefulset
       - pod
   - source_matchers:
       - alertname="QuorumMeshLoopbackDelivery"
@@ -149,7 +135,6 @@ inhibit_rules:
       - cluster
       - namespace
       - ensemble
-      - statefulset
       - pod
   - source_matchers:
       - alertname="QuorumProcessHung"
@@ -159,7 +144,6 @@ inhibit_rules:
       - cluster
       - namespace
       - ensemble
-      - statefulset
       - pod
   - source_matchers:
       - alertname="QuorumCommitsStalled"
@@ -169,7 +153,6 @@ inhibit_rules:
       - cluster
       - namespace
       - ensemble
-      - statefulset
       - pod
   - source_matchers:
       - alertname="QuorumMembersMisnamed"
@@ -179,7 +162,6 @@ inhibit_rules:
       - cluster
       - namespace
       - ensemble
-      - statefulset
       - pod
   - source_matchers:
       - alertname="QuorumProbeStale"
@@ -189,5 +171,4 @@ inhibit_rules:
       - cluster
       - namespace
       - ensemble
-      - statefulset
       - pod

@@ -40,14 +40,10 @@ spec:
           regex: (.+);quorum-probe-(.+)
           replacement: $1/$2
           targetLabel: ensemble
-        # Sets the label of the first release, which older alerts and dashboards use.
-        - sourceLabels:
-            - ensemble
-          targetLabel: statefulset
       metricRelabelings: &kept
         - sourceLabels:
             - __name__
-          regex: quorum_probe_ready|quorum_probe_in_quorum|quorum_probe_writes_blocked|quorum_probe_quorum_lost|quorum_probe_quorum_losses_total|quorum_probe_writes_failing|quorum_probe_primary|quorum_probe_primary_group|quorum_probe_bootstrap|quorum_probe_verdict|quorum_probe_transitions_total|quorum_probe_member_role|quorum_probe_check|quorum_probe_finding|quorum_probe_voters|quorum_probe_members|quorum_probe_majority|quorum_probe_quorum_margin|quorum_probe_peer_linked|quorum_probe_certificate_not_after_timestamp_seconds|quorum_probe_links|quorum_probe_links_expected|quorum_probe_stalled_links|quorum_probe_accept_queue|quorum_probe_unread_bytes|quorum_probe_unacked_bytes|quorum_probe_link_opened_total|quorum_probe_link_lost_total|quorum_probe_peer_last_heard_seconds|quorum_probe_peer_rtt_seconds|quorum_probe_peer_retransmitted_bytes_total|quorum_probe_tcp_attempt_fails_total|quorum_probe_tcp_retrans_segs_total|quorum_probe_tcp_out_rsts_total|quorum_probe_server_answers|quorum_probe_server_serving|quorum_probe_commits_stalled|quorum_probe_proxy_answers|quorum_probe_peer_probe_up|quorum_probe_scan_duration_seconds|quorum_probe_scans_total|quorum_probe_scan_errors_total|quorum_probe_last_scan_timestamp_seconds|quorum_probe_log_lines_dropped_total|process_cpu_seconds_total|process_resident_memory_bytes|process_start_time_seconds
+          regex: quorum_probe_ready|quorum_probe_in_quorum|quorum_probe_writes_blocked|quorum_probe_quorum_lost|quorum_probe_quorum_losses_total|quorum_probe_writes_failing|quorum_probe_primary|quorum_probe_primary_group|quorum_probe_bootstrap|quorum_probe_verdict|quorum_probe_transitions_total|quorum_probe_member_role|quorum_probe_check|quorum_probe_finding|quorum_probe_voters|quorum_probe_majority|quorum_probe_quorum_margin|quorum_probe_peer_linked|quorum_probe_certificate_not_after_timestamp_seconds|quorum_probe_links|quorum_probe_links_expected|quorum_probe_stalled_links|quorum_probe_accept_queue|quorum_probe_unread_bytes|quorum_probe_unacked_bytes|quorum_probe_link_opened_total|quorum_probe_link_lost_total|quorum_probe_peer_last_heard_seconds|quorum_probe_peer_rtt_seconds|quorum_probe_peer_retransmitted_bytes_total|quorum_probe_tcp_attempt_fails_total|quorum_probe_tcp_retrans_segs_total|quorum_probe_tcp_out_rsts_total|quorum_probe_server_answers|quorum_probe_server_serving|quorum_probe_commits_stalled|quorum_probe_proxy_answers|quorum_probe_peer_probe_up|quorum_probe_scan_duration_seconds|quorum_probe_scans_total|quorum_probe_scan_errors_total|quorum_probe_last_scan_timestamp_seconds|quorum_probe_log_lines_dropped_total|process_cpu_seconds_total|process_resident_memory_bytes|process_start_time_seconds
           action: keep
         - sourceLabels:
             - __name__

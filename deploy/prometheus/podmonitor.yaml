@@ -37,10 +37,6 @@ spec:
           regex: (.+);quorum-probe-(.+)
           replacement: $1/$2
           targetLabel: ensemble
-        # Sets the label of the first release, which older alerts and dashboards use.
-        - sourceLabels:
-            - ensemble
-          targetLabel: statefulset
     - port: quorum-probe-zk
       interval: 15s
       relabelings: *labels

@@ -14,15 +14,15 @@ spec:
         # several. The second line remembers them during a total outage.
         - record: cluster_namespace_ensemble_owner:quorum_probe_in_quorum:count
           expr: |-
-            count by (cluster, namespace, ensemble, statefulset, owner_name) (label_replace((quorum_probe_in_quorum or quorum_probe_ready), "owner_name", "$1", "pod", "(.+)-[0-9]+"))
-            or on (cluster, namespace, ensemble, statefulset, owner_name) (last_over_time(cluster_namespace_ensemble_owner:quorum_probe_in_quorum:count[1h]) and on (cluster, namespace, ensemble, statefulset) cluster_namespace_ensemble:lost_replicas:sum)
+            count by (cluster, namespace, ensemble, owner_name) (label_replace((quorum_probe_in_quorum or quorum_probe_ready), "owner_name", "$1", "pod", "(.+)-[0-9]+"))
+            or on (cluster, namespace, ensemble, owner_name) (last_over_time(cluster_namespace_ensemble_owner:quorum_probe_in_quorum:count[1h]) and on (cluster, namespace, ensemble) cluster_namespace_ensemble:lost_replicas:sum)
         # The replicas that these StatefulSets want, according to kube-state-metrics. Azure's managed Prometheus keeps
         # only the status metric by default. A scrape job without honor_labels moves the namespace to
         # exported_namespace.
         - record: cluster_namespace_ensemble:desired_replicas:sum
           expr: |-
-            sum by (cluster, namespace, ensemble, statefulset) (
-              group by (cluster, namespace, ensemble, statefulset, owner_name) (last_over_time(cluster_namespace_ensemble_owner:quorum_probe_in_quorum:count[1h]))
+            sum by (cluster, namespace, ensemble) (
+              group by (cluster, namespace, ensemble, owner_name) (last_over_time(cluster_namespace_ensemble_owner:quorum_probe_in_quorum:count[1h]))
               * on (cluster, namespace, owner_name) group_left () max by (cluster, namespace, owner_name) (
                 label_replace(label_replace(kube_statefulset_replicas or kube_statefulset_status_replicas,
                   "namespace", "$1", "exported_namespace", "(.+)"), "owner_name", "$1", "statefulset", "(.+)")
@@ -31,8 +31,8 @@ spec:
         # The ready pods of these StatefulSets, with or without a sidecar.
         - record: cluster_namespace_ensemble:ready_replicas:sum
           expr: |-
-            sum by (cluster, namespace, ensemble, statefulset) (
-              group by (cluster, namespace, ensemble, statefulset, owner_name) (last_over_time(cluster_namespace_ensemble_owner:quorum_probe_in_quorum:count[1h]))
+            sum by (cluster, namespace, ensemble) (
+              group by (cluster, namespace, ensemble, owner_name) (last_over_time(cluster_namespace_ensemble_owner:quorum_probe_in_quorum:count[1h]))
               * on (cluster, namespace, owner_name) group_left () max by (cluster, namespace, owner_name) (
                 label_replace(label_replace(kube_statefulset_status_replicas_ready,
                   "namespace", "$1", "exported_namespace", "(.+)"), "owner_name", "$1", "statefulset", "(.+)")
@@ -43,7 +43,7 @@ spec:
           expr: |-
             cluster_namespace_ensemble:desired_replicas:sum > 0
             and cluster_namespace_ensemble:ready_replicas:sum == 0
-            unless on (cluster, namespace, ensemble, statefulset) (quorum_probe_in_quorum or quorum_probe_ready)
+            unless on (cluster, namespace, ensemble) (quorum_probe_in_quorum or quorum_probe_ready)
     - name: quorum-probe.outage
       interval: 30s
       rules:
@@ -52,14 +52,14 @@ spec:
         # staleness markers, or if the pod left while Prometheus restarted.
         - record: cluster_namespace_ensemble_instance:departed:count
           expr: |-
-            count by (cluster, namespace, ensemble, statefulset, pod, instance) (
+            count by (cluster, namespace, ensemble, pod, instance) (
               up{job="quorum-probe"} unless count_over_time(up{job="quorum-probe"}[35s])
-                and on (cluster, namespace, ensemble, statefulset) count_over_time(up{job="quorum-probe"}[35s]) > 1
+                and on (cluster, namespace, ensemble) count_over_time(up{job="quorum-probe"}[35s]) > 1
               or up{job="quorum-probe"} unless count_over_time(up{job="quorum-probe"}[1m])
-                and on (cluster, namespace, ensemble, statefulset) count_over_time(up{job="quorum-probe"}[1m]) > 1
+                and on (cluster, namespace, ensemble) count_over_time(up{job="quorum-probe"}[1m]) > 1
             )
         - record: cluster_namespace_ensemble:up:sum
-          expr: sum by (cluster, namespace, ensemble, statefulset) ((up{job="quorum-probe"} and on (cluster, namespace, pod, instance) (quorum_probe_in_quorum or quorum_probe_ready)) or 0 * up{job="quorum-probe"})
+          expr: sum by (cluster, namespace, ensemble) ((up{job="quorum-probe"} and on (cluster, namespace, pod, instance) (quorum_probe_in_quorum or quorum_probe_ready)) or 0 * up{job="quorum-probe"})
         # This record exists if the scraped members cannot speak for the ensemble:
         # - It is being scaled to zero.
         # - Only one pod has a sidecar, and other pods are ready.
@@ -67,49 +67,41 @@ spec:
         #   stopped. That does not apply if kube-state-metrics shows no ready pod.
         - record: cluster_namespace_ensemble:in_maintenance:count
           expr: |-
-            count by (cluster, namespace, ensemble, statefulset) (
+            count by (cluster, namespace, ensemble) (
               cluster_namespace_ensemble:desired_replicas:sum == 0
-              or cluster_namespace_ensemble:ready_replicas:sum > 1 and on (cluster, namespace, ensemble, statefulset) count by (cluster, namespace, ensemble, statefulset) (up{job="quorum-probe"}) == 1
-              or max_over_time(cluster_namespace_ensemble:up:sum[1d]) == 1 and on (cluster, namespace, ensemble, statefulset) quorum_probe_quorum_lost == 0
+              or cluster_namespace_ensemble:ready_replicas:sum > 1 and on (cluster, namespace, ensemble) count by (cluster, namespace, ensemble) (up{job="quorum-probe"}) == 1
+              or max_over_time(cluster_namespace_ensemble:up:sum[1d]) == 1 and on (cluster, namespace, ensemble) quorum_probe_quorum_lost == 0
                 unless cluster_namespace_ensemble:ready_replicas:sum == 0
             )
         # Whether the first rule of QuorumLost applies, which explains this expression. The record is absent without
         # evidence, so its last value lets that alert outlast the sidecars.
         - record: cluster_namespace_ensemble:quorum_probe_quorum_lost:max
           expr: |-
-            0 * max by (cluster, namespace, ensemble, statefulset) (
+            0 * max by (cluster, namespace, ensemble) (
               (max_over_time(quorum_probe_in_quorum[125s]) and quorum_probe_in_quorum and count_over_time(quorum_probe_in_quorum[75s]) < 3
-                  and on (cluster, namespace, ensemble, statefulset) (max_over_time(quorum_probe_in_quorum[3m]) == 0 or quorum_probe_primary == 1)
+                  and on (cluster, namespace, ensemble) (max_over_time(quorum_probe_in_quorum[3m]) == 0 or quorum_probe_primary == 1)
                 or max_over_time(quorum_probe_in_quorum[75s]) or quorum_probe_in_quorum) == 1
               unless quorum_probe_quorum_lost == 1
-              unless on (cluster, namespace, ensemble, statefulset, pod, instance) cluster_namespace_ensemble_instance:departed:count
+              unless on (cluster, namespace, ensemble, pod, instance) cluster_namespace_ensemble_instance:departed:count
               or cluster_namespace_ensemble:in_maintenance:count
               or label_replace(quorum_probe_quorum_lost == 1, "owner_name", "$1", "pod", "(.+)-[0-9]+")
                 and on (cluster, namespace, owner_name) label_replace(label_replace(kube_statefulset_status_replicas_ready,
                   "namespace", "$1", "exported_namespace", "(.+)"), "owner_name", "$1", "statefulset", "(.+)") > 1
-                and on (cluster, namespace, ensemble, statefulset) count by (cluster, namespace, ensemble, statefulset) (up{job="quorum-probe"}) == 1
+                and on (cluster, namespace, ensemble) count by (cluster, namespace, ensemble) (up{job="quorum-probe"}) == 1
               or quorum_probe_finding{code="accepts-writes-alone"} == 1
             )
-            or max by (cluster, namespace, ensemble, statefulset) (quorum_probe_quorum_lost == 1)
+            or max by (cluster, namespace, ensemble) (quorum_probe_quorum_lost == 1)
         # 1 for each reason for which a member reports failing writes.
         - record: cluster_namespace_ensemble_reason:quorum_probe_writes_failing:max
-          expr: max by (cluster, namespace, ensemble, statefulset, reason) (quorum_probe_writes_failing)
-        # The number of leaders, by the members' last samples. A hung former leader keeps its role, so leaders that are
-        # known to be out of the quorum do not count.
-        - record: cluster_namespace_ensemble:active_leaders:count
-          expr: |-
-            count by (cluster, namespace, ensemble, statefulset) (group by (cluster, namespace, ensemble, statefulset, pod, instance) (
-              quorum_probe_member_role{role="leader"} == 1 unless ignoring (role) quorum_probe_in_quorum == 0
-              unless on (cluster, namespace, ensemble, statefulset, pod, instance) cluster_namespace_ensemble_instance:departed:count
-            ))
+          expr: max by (cluster, namespace, ensemble, reason) (quorum_probe_writes_failing)
         # 1 if any member is in a quorum. The timestamps exclude a value from an earlier scrape, which VictoriaMetrics
         # returns in place of NaN.
         - record: cluster_namespace_ensemble:quorum_probe_in_quorum:max
           expr: |-
-            max by (cluster, namespace, ensemble, statefulset) (
+            max by (cluster, namespace, ensemble) (
               quorum_probe_in_quorum
               unless timestamp(quorum_probe_in_quorum) < timestamp(quorum_probe_ready)
-              unless on (cluster, namespace, ensemble, statefulset, pod, instance) cluster_namespace_ensemble_instance:departed:count
+              unless on (cluster, namespace, ensemble, pod, instance) cluster_namespace_ensemble_instance:departed:count
             )
         # Whether the ensemble has a quorum now. If no member knows its state, the value is 0 if all pods are down, or
         # if the ensemble had a quorum within six hours and has lost members. Otherwise the record is absent.
@@ -117,26 +109,34 @@ spec:
           expr: |-
             cluster_namespace_ensemble:quorum_probe_in_quorum:max >= 0
             or 0 * cluster_namespace_ensemble:lost_replicas:sum
-            or 0 * (max_over_time(cluster_namespace_ensemble:quorum_probe_in_quorum:max[6h]) == 1) and on (cluster, namespace, ensemble, statefulset)
+            or on (cluster, namespace, ensemble) 0 * (max by (cluster, namespace, ensemble) (max_over_time(cluster_namespace_ensemble:quorum_probe_in_quorum:max[6h])) == 1) and on (cluster, namespace, ensemble)
               (quorum_probe_peer_linked == 0 or quorum_probe_finding{code=~"peer-missing|mtu-black-hole|stalled-link|silent-peer|peer-connecting"} == 1)
-        # 1 if a sidecar before 0.7.0 shows blocked writes. Before 0.6.0, findings stand in for the gauge: a refusal by
-        # a member that is not out of the quorum, or stalled commits on a leader that has no successor.
-        - record: cluster_namespace_ensemble:older_sidecars_writes_blocked:max
-          expr: |-
-            max by (cluster, namespace, ensemble, statefulset) (
-              quorum_probe_writes_blocked == 1 unless quorum_probe_quorum_lost
-              or quorum_probe_finding{code="server-rejects-work"} == 1 unless ignoring (code, severity) (quorum_probe_writes_blocked or quorum_probe_in_quorum == 0)
-              or quorum_probe_finding{code="commits-stalled"} == 1 and ignoring (code, severity, role) quorum_probe_member_role{role="leader"} == 1
-                unless ignoring (code, severity) quorum_probe_writes_blocked unless on (cluster, namespace, ensemble, statefulset) cluster_namespace_ensemble:active_leaders:count
-            )
         # 1 if the ensemble has a quorum and no member reports blocked writes. The sidecars send no write, so this does
         # not prove that a write would commit. The record is absent if the scraped members are out of the quorum but
         # cannot speak for the ensemble.
         - record: cluster_namespace_ensemble:writable:max
           expr: |-
-            0 * max by (cluster, namespace, ensemble, statefulset) (quorum_probe_writes_blocked == 1 or cluster_namespace_ensemble:older_sidecars_writes_blocked:max)
-            or on (cluster, namespace, ensemble, statefulset) cluster_namespace_ensemble:has_quorum:max
-              unless (cluster_namespace_ensemble:has_quorum:max == 0 and cluster_namespace_ensemble:in_maintenance:count unless on (cluster, namespace, ensemble, statefulset) quorum_probe_voters == 1)
+            0 * max by (cluster, namespace, ensemble) (quorum_probe_writes_blocked == 1)
+            or on (cluster, namespace, ensemble) cluster_namespace_ensemble:has_quorum:max
+              unless (cluster_namespace_ensemble:has_quorum:max == 0 and cluster_namespace_ensemble:in_maintenance:count unless on (cluster, namespace, ensemble) quorum_probe_voters == 1)
+        # The number of concurrent writers, if there are several. QuorumTwoLeaders explains the expression. These
+        # longer ranges let that alert fire if most scrapes fail, or if they are up to two minutes apart.
+        - record: cluster_namespace_ensemble:concurrent_writers:count
+          expr: |-
+            count by (cluster, namespace, ensemble) (group by (cluster, namespace, ensemble, pod, instance) (
+              last_over_time(quorum_probe_primary[3m] offset 3m)
+                == min_over_time(quorum_probe_primary[3m])
+                == last_over_time(quorum_probe_primary[125s]) > 0
+              unless ((max_over_time(up{job="quorum-probe"}[55s] offset 125s) or up{job="quorum-probe"} offset 125s) == 0
+                or last_over_time(process_start_time_seconds{job="quorum-probe"}[3m] offset 3m) != last_over_time(process_start_time_seconds{job="quorum-probe"}[3m]))
+            )) > 1
+            or max by (cluster, namespace, ensemble) (count_values without (pod, instance) ("primary_group", max by (cluster, namespace, ensemble, pod, instance) (
+              last_over_time(quorum_probe_primary_group[3m] offset 3m)
+                == min_over_time(quorum_probe_primary_group[3m])
+                == last_over_time(quorum_probe_primary_group[125s]) > 0
+              unless ((max_over_time(up{job="quorum-probe"}[55s] offset 125s) or up{job="quorum-probe"} offset 125s) == 0
+                or last_over_time(process_start_time_seconds{job="quorum-probe"}[3m] offset 3m) != last_over_time(process_start_time_seconds{job="quorum-probe"}[3m]))
+            ))) > 1
         # Several members have acted as the only writer at the same time: leaders, standalone servers or primaries.
         # Their last samples alone do not prove that, because a former writer keeps its sample until its next scrape,
         # and even longer if its pod is replaced.
@@ -146,8 +146,7 @@ spec:
         # - A member does not count if it was unreachable during those 25 seconds, or if its sidecar has restarted
         #   since the first sample. A master that returns after a reboot is a primary until it is demoted seconds
         #   later.
-        # - The first count is for systems with one writer. Sidecars before 0.7.0 report only leaders, and a hung
-        #   former leader is out of the quorum.
+        # - The first count is for systems with one writer.
         # - The second count is for Sentinels that monitor several groups. The value of the gauge identifies the
         #   group.
         # - With scrapes every minute, both members have a recent sample only for a few seconds, which the subquery
@@ -155,18 +154,14 @@ spec:
         - alert: QuorumTwoLeaders
           expr: |-
             max_over_time((
-              count by (cluster, namespace, ensemble, statefulset) (group by (cluster, namespace, ensemble, statefulset, pod, instance) (
-                (last_over_time(quorum_probe_primary[1m] offset 1m)
+              count by (cluster, namespace, ensemble) (group by (cluster, namespace, ensemble, pod, instance) (
+                last_over_time(quorum_probe_primary[1m] offset 1m)
                   == min_over_time(quorum_probe_primary[1m])
                   == last_over_time(quorum_probe_primary[35s]) > 0
-                or last_over_time(quorum_probe_member_role{role="leader"}[1m] offset 1m)
-                  == min_over_time(quorum_probe_member_role{role="leader"}[1m])
-                  == last_over_time(quorum_probe_member_role{role="leader"}[35s]) > 0
-                  unless ignoring (role) (last_over_time(quorum_probe_primary[1m]) or min_over_time(quorum_probe_in_quorum[1m]) == 0))
-                unless ignoring (role) ((max_over_time(up{job="quorum-probe"}[25s] offset 35s) or up{job="quorum-probe"} offset 35s) == 0
+                unless ((max_over_time(up{job="quorum-probe"}[25s] offset 35s) or up{job="quorum-probe"} offset 35s) == 0
                   or last_over_time(process_start_time_seconds{job="quorum-probe"}[1m] offset 1m) != last_over_time(process_start_time_seconds{job="quorum-probe"}[1m]))
               )) > 1
-              or max by (cluster, namespace, ensemble, statefulset) (count_values without (pod, instance) ("primary_group", max by (cluster, namespace, ensemble, statefulset, pod, instance) (
+              or max by (cluster, namespace, ensemble) (count_values without (pod, instance) ("primary_group", max by (cluster, namespace, ensemble, pod, instance) (
                 last_over_time(quorum_probe_primary_group[1m] offset 1m)
                   == min_over_time(quorum_probe_primary_group[1m])
                   == last_over_time(quorum_probe_primary_group[35s]) > 0
@@ -174,15 +169,15 @@ spec:
                   or last_over_time(process_start_time_seconds{job="quorum-probe"}[1m] offset 1m) != last_over_time(process_start_time_seconds{job="quorum-probe"}[1m]))
               ))) > 1
             )[1m:5s])
-            or on (cluster, namespace, ensemble, statefulset) cluster_namespace_ensemble:concurrent_writers:count
+            or on (cluster, namespace, ensemble) cluster_namespace_ensemble:concurrent_writers:count
           keep_firing_for: 3m
           labels:
             severity: critical
             reason: two-primaries
           annotations:
-            summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} has a split brain.'
-            description: '{{ $value }} members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} accept writes independently. Do not restart or reconnect any member before you have backed up each side, because the writes of one side would be discarded. Run "quorum-probe {{ if $labels.namespace }}diagnose statefulset/{{ or $labels.ensemble $labels.statefulset "quorum-probe" | reReplaceAll "/.*" "" }} -n {{ $labels.namespace }}{{ else }}scan --ensemble{{ end }}" first, and "quorum-probe explain QuorumTwoLeaders" for the remedy.'
-            details: Primaries:{{ range $index, $_ := printf "quorum_probe_primary{cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}. Leaders:{{ range $index, $_ := printf "quorum_probe_member_role{role=\"leader\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}.
+            summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble "quorum-probe" }} has a split brain.'
+            description: '{{ $value }} members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble "quorum-probe" }} accept writes independently. Do not restart or reconnect any member before you have backed up each side, because the writes of one side would be discarded. Run "quorum-probe {{ if $labels.namespace }}diagnose statefulset/{{ or $labels.ensemble "quorum-probe" | reReplaceAll "/.*" "" }} -n {{ $labels.namespace }}{{ else }}scan --ensemble{{ end }}" first, and "quorum-probe explain QuorumTwoLeaders" for the remedy.'
+            details: Primaries:{{ range $index, $_ := printf "quorum_probe_primary{cluster=%q,namespace=%q,ensemble=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}. Leaders:{{ range $index, $_ := printf "quorum_probe_member_role{role=\"leader\",cluster=%q,namespace=%q,ensemble=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}.
         # A sidecar has seen no quorum for a minute, or repeatedly, and no member contradicts it. A member does so if
         # it was in a quorum within 75 seconds and does not keep losing it. One election can explain two samples, so
         # that range is longer if it has no more, and if another member has long been out or is a writer. If only one
@@ -191,40 +186,39 @@ spec:
         # would be one evaluation late on vmalert.
         - alert: QuorumLost
           expr: |-
-            max by (cluster, namespace, ensemble, statefulset) (quorum_probe_quorum_lost) == 1
-            unless on (cluster, namespace, ensemble, statefulset) (
+            max by (cluster, namespace, ensemble) (quorum_probe_quorum_lost) == 1
+            unless on (cluster, namespace, ensemble) (
               (max_over_time(quorum_probe_in_quorum[125s]) and quorum_probe_in_quorum and count_over_time(quorum_probe_in_quorum[75s]) < 3
-                  and on (cluster, namespace, ensemble, statefulset) (max_over_time(quorum_probe_in_quorum[3m]) == 0 or quorum_probe_primary == 1)
+                  and on (cluster, namespace, ensemble) (max_over_time(quorum_probe_in_quorum[3m]) == 0 or quorum_probe_primary == 1)
                 or max_over_time(quorum_probe_in_quorum[75s]) or quorum_probe_in_quorum) == 1
               unless quorum_probe_quorum_lost == 1
-              unless on (cluster, namespace, ensemble, statefulset, pod, instance) cluster_namespace_ensemble_instance:departed:count
+              unless on (cluster, namespace, ensemble, pod, instance) cluster_namespace_ensemble_instance:departed:count
               or cluster_namespace_ensemble:in_maintenance:count
               or label_replace(quorum_probe_quorum_lost == 1, "owner_name", "$1", "pod", "(.+)-[0-9]+")
                 and on (cluster, namespace, owner_name) label_replace(label_replace(kube_statefulset_status_replicas_ready,
                   "namespace", "$1", "exported_namespace", "(.+)"), "owner_name", "$1", "statefulset", "(.+)") > 1
-                and on (cluster, namespace, ensemble, statefulset) count by (cluster, namespace, ensemble, statefulset) (up{job="quorum-probe"}) == 1
+                and on (cluster, namespace, ensemble) count by (cluster, namespace, ensemble) (up{job="quorum-probe"}) == 1
               or quorum_probe_finding{code="accepts-writes-alone"} == 1
             )
-            or on (cluster, namespace, ensemble, statefulset) last_over_time(cluster_namespace_ensemble:quorum_probe_quorum_lost:max[10m]) == 1
+            or on (cluster, namespace, ensemble) last_over_time(cluster_namespace_ensemble:quorum_probe_quorum_lost:max[10m]) == 1
           keep_firing_for: 3m
           labels:
             severity: critical
             reason: no-majority
           annotations:
-            summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} has no quorum.'
-            description: The members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} have been unable to form a majority for a minute, or they keep losing it. Stopped pods, the network and full disks are common causes. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe {{ if $labels.namespace }}diagnose statefulset/{{ or $labels.ensemble $labels.statefulset "quorum-probe" | reReplaceAll "/.*" "" }} -n {{ $labels.namespace }}{{ else }}scan --ensemble{{ end }}" first, and "quorum-probe explain no-majority" for the remedy.
-            details: Out of the quorum:{{ range $index, $_ := printf "quorum_probe_in_quorum{cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 0" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}. Current findings:{{ range $index, $_ := printf "quorum_probe_finding{severity!=\"info\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ .Labels.code }} on {{ or .Labels.pod .Labels.instance }}{{ else }} none{{ end }}.
+            summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble "quorum-probe" }} has no quorum.'
+            description: The members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble "quorum-probe" }} have been unable to form a majority for a minute, or they keep losing it. Stopped pods, the network and full disks are common causes. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe {{ if $labels.namespace }}diagnose statefulset/{{ or $labels.ensemble "quorum-probe" | reReplaceAll "/.*" "" }} -n {{ $labels.namespace }}{{ else }}scan --ensemble{{ end }}" first, and "quorum-probe explain no-majority" for the remedy.
+            details: Out of the quorum:{{ range $index, $_ := printf "quorum_probe_in_quorum{cluster=%q,namespace=%q,ensemble=%q} == 0" $labels.cluster $labels.namespace $labels.ensemble | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}. Current findings:{{ range $index, $_ := printf "quorum_probe_finding{severity!=\"info\",cluster=%q,namespace=%q,ensemble=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ .Labels.code }} on {{ or .Labels.pod .Labels.instance }}{{ else }} none{{ end }}.
         # No member has confirmed a quorum for a minute, but no sidecar reports the loss: the servers are stopped, or
-        # the sidecars have restarted or are older than 0.7.0. The record combines the results of two groups, so it can
-        # be absent for one evaluation when the pods leave or return. The second line bridges that gap while no pod is
-        # ready. The other lines leave the outage to the rules above and below, and excuse an installation or a
-        # removal. The rule below takes over only after three consecutive evaluations without pods, because it misses
-        # pods that keep returning.
+        # the sidecars have restarted. The record combines the results of two groups, so it can be absent for one
+        # evaluation when the pods leave or return. The second line bridges that gap while no pod is ready. The other
+        # lines leave the outage to the rules above and below, and excuse an installation or a removal. The rule below
+        # takes over only after three consecutive evaluations without pods, because it misses pods that keep returning.
         - alert: QuorumLost
           expr: |-
             (cluster_namespace_ensemble:has_quorum:max
               or last_over_time(cluster_namespace_ensemble:has_quorum:max[70s]) and cluster_namespace_ensemble:ready_replicas:sum == 0) == 0
-            unless on (cluster, namespace, ensemble, statefulset) (quorum_probe_quorum_lost == 1 or quorum_probe_writes_blocked == 1 and quorum_probe_quorum_lost)
+            unless on (cluster, namespace, ensemble) (quorum_probe_quorum_lost == 1 or quorum_probe_writes_blocked == 1)
             unless last_over_time(cluster_namespace_ensemble:quorum_probe_quorum_lost:max[10m]) == 1
             unless (cluster_namespace_ensemble:lost_replicas:sum and cluster_namespace_ensemble:lost_replicas:sum offset 30s and cluster_namespace_ensemble:lost_replicas:sum offset 1m
               and count_over_time(cluster_namespace_ensemble:lost_replicas:sum[100s]) >= 3)
@@ -235,9 +229,9 @@ spec:
             severity: critical
             reason: all-members-out
           annotations:
-            summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} has no quorum.'
-            description: No scraped member of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} has been in a quorum for a minute. The servers are stopped, or they cannot reach each other. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe {{ if $labels.namespace }}diagnose statefulset/{{ or $labels.ensemble $labels.statefulset "quorum-probe" | reReplaceAll "/.*" "" }} -n {{ $labels.namespace }}{{ else }}scan --ensemble{{ end }}" first, and "quorum-probe explain all-members-out" for the remedy.
-            details: Out of the quorum:{{ range $index, $_ := printf "quorum_probe_in_quorum{cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 0" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}. Current findings:{{ range $index, $_ := printf "quorum_probe_finding{severity!=\"info\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ .Labels.code }} on {{ or .Labels.pod .Labels.instance }}{{ else }} none{{ end }}.
+            summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble "quorum-probe" }} has no quorum.'
+            description: No scraped member of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble "quorum-probe" }} has been in a quorum for a minute. The servers are stopped, or they cannot reach each other. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe {{ if $labels.namespace }}diagnose statefulset/{{ or $labels.ensemble "quorum-probe" | reReplaceAll "/.*" "" }} -n {{ $labels.namespace }}{{ else }}scan --ensemble{{ end }}" first, and "quorum-probe explain all-members-out" for the remedy.
+            details: Out of the quorum:{{ range $index, $_ := printf "quorum_probe_in_quorum{cluster=%q,namespace=%q,ensemble=%q} == 0" $labels.cluster $labels.namespace $labels.ensemble | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}. Current findings:{{ range $index, $_ := printf "quorum_probe_finding{severity!=\"info\",cluster=%q,namespace=%q,ensemble=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ .Labels.code }} on {{ or .Labels.pod .Labels.instance }}{{ else }} none{{ end }}.
         # For a minute, the StatefulSets have wanted replicas but had no ready pod, and no sidecar has answered. This
         # rule needs kube-state-metrics, and a sidecar that was scraped in the hour before the outage.
         - alert: QuorumLost
@@ -248,155 +242,93 @@ spec:
             severity: critical
             reason: no-pods
           annotations:
-            summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} has no quorum.'
-            description: None of the {{ $value }} desired pods of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} is ready, and Prometheus reaches none of its sidecars. The pods cannot be created, scheduled or started. Run "quorum-probe {{ if $labels.namespace }}diagnose statefulset/{{ or $labels.ensemble $labels.statefulset "quorum-probe" | reReplaceAll "/.*" "" }} -n {{ $labels.namespace }}{{ else }}scan --ensemble{{ end }}" first, and "quorum-probe explain no-pods" for the remedy.
+            summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble "quorum-probe" }} has no quorum.'
+            description: None of the {{ $value }} desired pods of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble "quorum-probe" }} is ready, and Prometheus reaches none of its sidecars. The pods cannot be created, scheduled or started. Run "quorum-probe {{ if $labels.namespace }}diagnose statefulset/{{ or $labels.ensemble "quorum-probe" | reReplaceAll "/.*" "" }} -n {{ $labels.namespace }}{{ else }}scan --ensemble{{ end }}" first, and "quorum-probe explain no-pods" for the remedy.
         # A sidecar has seen blocked writes for a minute, or repeatedly, and has named the reason. The second line
         # continues the alert for ten minutes if all scrapes then fail.
         - alert: QuorumWritesFailing
           expr: |-
-            max by (cluster, namespace, ensemble, statefulset, reason) (quorum_probe_writes_failing) == 1
-            or on (cluster, namespace, ensemble, statefulset, reason) last_over_time(cluster_namespace_ensemble_reason:quorum_probe_writes_failing:max[10m]) == 1
+            max by (cluster, namespace, ensemble, reason) (quorum_probe_writes_failing) == 1
+            or on (cluster, namespace, ensemble, reason) last_over_time(cluster_namespace_ensemble_reason:quorum_probe_writes_failing:max[10m]) == 1
           keep_firing_for: 3m
           labels:
             severity: critical
           annotations:
-            summary: 'Writes to {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} are failing: {{ $labels.reason }}.'
-            description: Writes to {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }}, or to a part of its data, have failed for a minute or keep failing. The reason is {{ $labels.reason }}. Run "quorum-probe {{ if $labels.namespace }}diagnose statefulset/{{ or $labels.ensemble $labels.statefulset "quorum-probe" | reReplaceAll "/.*" "" }} -n {{ $labels.namespace }}{{ else }}scan --ensemble{{ end }}" first, and "quorum-probe explain {{ $labels.reason }}" for the remedy.
-            details: Members that report blocked writes:{{ range $index, $_ := printf "quorum_probe_writes_blocked{cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}. Current findings:{{ range $index, $_ := printf "quorum_probe_finding{severity!=\"info\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ .Labels.code }} on {{ or .Labels.pod .Labels.instance }}{{ else }} none{{ end }}.
-        # A sidecar before 0.7.0, which names no reason, has shown blocked writes for a minute, and no newer one
-        # reports them.
-        - alert: QuorumWritesFailing
-          expr: |-
-            cluster_namespace_ensemble:older_sidecars_writes_blocked:max == 1
-            unless on (cluster, namespace, ensemble, statefulset) cluster_namespace_ensemble_reason:quorum_probe_writes_failing:max == 1
-          for: 1m
-          keep_firing_for: 3m
-          labels:
-            severity: critical
-            reason: writes-blocked
-          annotations:
-            summary: Writes to {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} are failing.
-            description: A server of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} has rejected writes for a minute, or its commits have stalled. Run "quorum-probe {{ if $labels.namespace }}diagnose statefulset/{{ or $labels.ensemble $labels.statefulset "quorum-probe" | reReplaceAll "/.*" "" }} -n {{ $labels.namespace }}{{ else }}scan --ensemble{{ end }}" first, and "quorum-probe explain writes-blocked" for the remedy.
-            details: Members that report blocked writes:{{ range $index, $_ := printf "quorum_probe_writes_blocked{cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}. Current findings:{{ range $index, $_ := printf "quorum_probe_finding{severity!=\"info\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ .Labels.code }} on {{ or .Labels.pod .Labels.instance }}{{ else }} none{{ end }}.
-        # Sidecars before 0.7.0 keep no time. If the ensemble has one, this rule fires when writes fail for the third
-        # time in five minutes, and have failed for over a third of that time. The elections of a rollout take less.
-        - alert: QuorumWritesFailing
-          expr: |-
-            cluster_namespace_ensemble:writable:max == 0
-            and changes(cluster_namespace_ensemble:writable:max[5m]) >= 5
-            and avg_over_time(cluster_namespace_ensemble:writable:max[5m]) < 0.65
-            and on (cluster, namespace, ensemble, statefulset) (quorum_probe_in_quorum unless quorum_probe_quorum_lost)
-          keep_firing_for: 3m
-          labels:
-            severity: critical
-            reason: repeated-failures
-          annotations:
-            summary: Writes to {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} keep failing.
-            description: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} has lost its quorum or rejected writes at least three times in five minutes. Run "quorum-probe {{ if $labels.namespace }}diagnose statefulset/{{ or $labels.ensemble $labels.statefulset "quorum-probe" | reReplaceAll "/.*" "" }} -n {{ $labels.namespace }}{{ else }}scan --ensemble{{ end }}" first, and "quorum-probe explain repeated-failures" for the remedy.'
-            details: Members that report blocked writes:{{ range $index, $_ := printf "quorum_probe_writes_blocked{cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}. Current findings:{{ range $index, $_ := printf "quorum_probe_finding{severity!=\"info\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ .Labels.code }} on {{ or .Labels.pod .Labels.instance }}{{ else }} none{{ end }}.
+            summary: 'Writes to {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble "quorum-probe" }} are failing: {{ $labels.reason }}.'
+            description: Writes to {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble "quorum-probe" }}, or to a part of its data, have failed for a minute or keep failing. The reason is {{ $labels.reason }}. Run "quorum-probe {{ if $labels.namespace }}diagnose statefulset/{{ or $labels.ensemble "quorum-probe" | reReplaceAll "/.*" "" }} -n {{ $labels.namespace }}{{ else }}scan --ensemble{{ end }}" first, and "quorum-probe explain {{ $labels.reason }}" for the remedy.
+            details: Members that report blocked writes:{{ range $index, $_ := printf "quorum_probe_writes_blocked{cluster=%q,namespace=%q,ensemble=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}. Current findings:{{ range $index, $_ := printf "quorum_probe_finding{severity!=\"info\",cluster=%q,namespace=%q,ensemble=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ .Labels.code }} on {{ or .Labels.pod .Labels.instance }}{{ else }} none{{ end }}.
         # A sidecar reports a lost quorum that no member contradicts, and a member accepts writes without the others.
         # The ranges continue the alert for ten minutes if the scrapes fail.
         - alert: QuorumLost
           expr: |-
-            max by (cluster, namespace, ensemble, statefulset) (last_over_time(quorum_probe_finding{code="accepts-writes-alone"}[10m])) == 1
-            and on (cluster, namespace, ensemble, statefulset) last_over_time(quorum_probe_quorum_lost[10m]) == 1
-            unless on (cluster, namespace, ensemble, statefulset) (
+            max by (cluster, namespace, ensemble) (last_over_time(quorum_probe_finding{code="accepts-writes-alone"}[10m])) == 1
+            and on (cluster, namespace, ensemble) last_over_time(quorum_probe_quorum_lost[10m]) == 1
+            unless on (cluster, namespace, ensemble) (
               (max_over_time(quorum_probe_in_quorum[125s]) and quorum_probe_in_quorum and count_over_time(quorum_probe_in_quorum[75s]) < 3
-                  and on (cluster, namespace, ensemble, statefulset) (max_over_time(quorum_probe_in_quorum[3m]) == 0 or quorum_probe_primary == 1)
+                  and on (cluster, namespace, ensemble) (max_over_time(quorum_probe_in_quorum[3m]) == 0 or quorum_probe_primary == 1)
                 or max_over_time(quorum_probe_in_quorum[75s]) or quorum_probe_in_quorum) == 1
               unless quorum_probe_quorum_lost == 1
-              unless on (cluster, namespace, ensemble, statefulset, pod, instance) cluster_namespace_ensemble_instance:departed:count
+              unless on (cluster, namespace, ensemble, pod, instance) cluster_namespace_ensemble_instance:departed:count
               or cluster_namespace_ensemble:in_maintenance:count
               or label_replace(quorum_probe_quorum_lost == 1, "owner_name", "$1", "pod", "(.+)-[0-9]+")
                 and on (cluster, namespace, owner_name) label_replace(label_replace(kube_statefulset_status_replicas_ready,
                   "namespace", "$1", "exported_namespace", "(.+)"), "owner_name", "$1", "statefulset", "(.+)") > 1
-                and on (cluster, namespace, ensemble, statefulset) count by (cluster, namespace, ensemble, statefulset) (up{job="quorum-probe"}) == 1
+                and on (cluster, namespace, ensemble) count by (cluster, namespace, ensemble) (up{job="quorum-probe"}) == 1
             )
           keep_firing_for: 3m
           labels:
             severity: critical
             reason: accepts-writes-alone
           annotations:
-            summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} has no quorum, but a member accepts writes alone.'
-            description: A member of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} accepts writes without the others. Restoring the other members can discard those writes, so back up its data first. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe {{ if $labels.namespace }}diagnose statefulset/{{ or $labels.ensemble $labels.statefulset "quorum-probe" | reReplaceAll "/.*" "" }} -n {{ $labels.namespace }}{{ else }}scan --ensemble{{ end }}" first, and "quorum-probe explain accepts-writes-alone" for the remedy.
-            details: Accepting writes:{{ range $index, $_ := printf "quorum_probe_finding{code=\"accepts-writes-alone\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}.
-        # The largest number of members that accept the writes of one monitored group, by their last samples. The value
-        # of the gauge identifies the group, and the range bridges a failed scrape. No alert reads this record, because
-        # it is 2 after a failover too.
-        - record: cluster_namespace_ensemble:group_primaries:max
-          expr: |-
-            max by (cluster, namespace, ensemble, statefulset) (count_values by (cluster, namespace, ensemble, statefulset) ("primary_group", max by (cluster, namespace, ensemble, statefulset, pod, instance) (
-              (quorum_probe_primary_group or last_over_time(quorum_probe_primary_group[40s])) > 0
-              unless on (cluster, namespace, ensemble, statefulset, pod, instance) cluster_namespace_ensemble_instance:departed:count
-            )))
-        # The number of concurrent writers, if there are several. QuorumTwoLeaders explains the expression. These
-        # longer ranges let that alert fire if most scrapes fail, or if they are up to two minutes apart.
-        - record: cluster_namespace_ensemble:concurrent_writers:count
-          expr: |-
-            count by (cluster, namespace, ensemble, statefulset) (group by (cluster, namespace, ensemble, statefulset, pod, instance) (
-              (last_over_time(quorum_probe_primary[3m] offset 3m)
-                == min_over_time(quorum_probe_primary[3m])
-                == last_over_time(quorum_probe_primary[125s]) > 0
-              or last_over_time(quorum_probe_member_role{role="leader"}[3m] offset 3m)
-                == min_over_time(quorum_probe_member_role{role="leader"}[3m])
-                == last_over_time(quorum_probe_member_role{role="leader"}[125s]) > 0
-                unless ignoring (role) (last_over_time(quorum_probe_primary[3m]) or min_over_time(quorum_probe_in_quorum[3m]) == 0))
-              unless ignoring (role) ((max_over_time(up{job="quorum-probe"}[55s] offset 125s) or up{job="quorum-probe"} offset 125s) == 0
-                or last_over_time(process_start_time_seconds{job="quorum-probe"}[3m] offset 3m) != last_over_time(process_start_time_seconds{job="quorum-probe"}[3m]))
-            )) > 1
-            or max by (cluster, namespace, ensemble, statefulset) (count_values without (pod, instance) ("primary_group", max by (cluster, namespace, ensemble, statefulset, pod, instance) (
-              last_over_time(quorum_probe_primary_group[3m] offset 3m)
-                == min_over_time(quorum_probe_primary_group[3m])
-                == last_over_time(quorum_probe_primary_group[125s]) > 0
-              unless ((max_over_time(up{job="quorum-probe"}[55s] offset 125s) or up{job="quorum-probe"} offset 125s) == 0
-                or last_over_time(process_start_time_seconds{job="quorum-probe"}[3m] offset 3m) != last_over_time(process_start_time_seconds{job="quorum-probe"}[3m]))
-            ))) > 1
+            summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble "quorum-probe" }} has no quorum, but a member accepts writes alone.'
+            description: A member of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble "quorum-probe" }} accepts writes without the others. Restoring the other members can discard those writes, so back up its data first. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe {{ if $labels.namespace }}diagnose statefulset/{{ or $labels.ensemble "quorum-probe" | reReplaceAll "/.*" "" }} -n {{ $labels.namespace }}{{ else }}scan --ensemble{{ end }}" first, and "quorum-probe explain accepts-writes-alone" for the remedy.
+            details: Accepting writes:{{ range $index, $_ := printf "quorum_probe_finding{code=\"accepts-writes-alone\",cluster=%q,namespace=%q,ensemble=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}.
     - name: quorum-probe.ensemble
       rules:
         - record: cluster_namespace_ensemble:quorum_probe_in_quorum:sum
-          expr: sum by (cluster, namespace, ensemble, statefulset) (quorum_probe_in_quorum == bool 1)
+          expr: sum by (cluster, namespace, ensemble) (quorum_probe_in_quorum == bool 1)
         - record: cluster_namespace_ensemble_role:quorum_probe_member_role:sum
-          expr: sum by (cluster, namespace, ensemble, statefulset, role) (quorum_probe_member_role)
+          expr: sum by (cluster, namespace, ensemble, role) (quorum_probe_member_role)
         - record: cluster_namespace_ensemble:quorum_probe_voters:max
-          expr: max by (cluster, namespace, ensemble, statefulset) (quorum_probe_voters or quorum_probe_members)
+          expr: max by (cluster, namespace, ensemble) (quorum_probe_voters)
         - record: cluster_namespace_ensemble:quorum_probe_majority:max
-          expr: max by (cluster, namespace, ensemble, statefulset) (quorum_probe_majority)
+          expr: max by (cluster, namespace, ensemble) (quorum_probe_majority)
         - record: cluster_namespace_ensemble:quorum_probe_quorum_margin:max
-          expr: max by (cluster, namespace, ensemble, statefulset) (quorum_probe_quorum_margin)
+          expr: max by (cluster, namespace, ensemble) (quorum_probe_quorum_margin)
         - record: cluster_namespace_ensemble:quorum_probe_ready:sum
-          expr: sum by (cluster, namespace, ensemble, statefulset) (quorum_probe_ready)
+          expr: sum by (cluster, namespace, ensemble) (quorum_probe_ready)
         - record: cluster_namespace_ensemble:quorum_probe_ready:count
-          expr: count by (cluster, namespace, ensemble, statefulset) (quorum_probe_ready)
+          expr: count by (cluster, namespace, ensemble) (quorum_probe_ready)
         # For two minutes, every voter has been scraped and none has been the leader. A sidecar that is not scraped
         # could be the leader's. The range keeps the last sample of a replaced pod from counting beside its successor
         # for that long. The delay lets QuorumLost fire first, which inhibits this alert.
         - alert: QuorumNoLeader
           expr: |-
-            sum by (cluster, namespace, ensemble, statefulset) (cluster_namespace_ensemble_role:quorum_probe_member_role:sum{role="leader"}) == 0
-            and count by (cluster, namespace, ensemble, statefulset) (group by (cluster, namespace, ensemble, statefulset, pod, instance) (
+            sum by (cluster, namespace, ensemble) (cluster_namespace_ensemble_role:quorum_probe_member_role:sum{role="leader"}) == 0
+            and count by (cluster, namespace, ensemble) (group by (cluster, namespace, ensemble, pod, instance) (
               quorum_probe_member_role{role=~"learner|looking|absent"} == 1
               and last_over_time(quorum_probe_member_role{role=~"learner|looking|absent"}[2m])
-            )) >= max by (cluster, namespace, ensemble, statefulset) (cluster_namespace_ensemble:quorum_probe_voters:max)
-            unless max by (cluster, namespace, ensemble, statefulset) (up{job="quorum-probe"} == 0)
+            )) >= max by (cluster, namespace, ensemble) (cluster_namespace_ensemble:quorum_probe_voters:max)
+            unless max by (cluster, namespace, ensemble) (up{job="quorum-probe"} == 0)
           for: 2m
           labels:
             severity: critical
             reason: no-leader
           annotations:
-            summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} has no leader.'
-            description: All members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} were scraped and none is the leader. Run "quorum-probe {{ if $labels.namespace }}diagnose statefulset/{{ or $labels.ensemble $labels.statefulset "quorum-probe" | reReplaceAll "/.*" "" }} -n {{ $labels.namespace }}{{ else }}scan --ensemble{{ end }}" first, and "quorum-probe explain QuorumNoLeader" for the remedy.
-            details: Members in a leader election:{{ range $index, $_ := printf "quorum_probe_member_role{role=\"looking\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}.
+            summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble "quorum-probe" }} has no leader.'
+            description: All members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble "quorum-probe" }} were scraped and none is the leader. Run "quorum-probe {{ if $labels.namespace }}diagnose statefulset/{{ or $labels.ensemble "quorum-probe" | reReplaceAll "/.*" "" }} -n {{ $labels.namespace }}{{ else }}scan --ensemble{{ end }}" first, and "quorum-probe explain QuorumNoLeader" for the remedy.
+            details: Members in a leader election:{{ range $index, $_ := printf "quorum_probe_member_role{role=\"looking\",cluster=%q,namespace=%q,ensemble=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}.
         # For 30 seconds, a member has reported voter lists that allow two separate majorities. After a
         # reconfiguration, the sidecars learn the new list in less time.
         - alert: QuorumSplitBrainRisk
-          expr: max by (cluster, namespace, ensemble, statefulset) (quorum_probe_finding{code="split-brain-risk"}) == 1
+          expr: max by (cluster, namespace, ensemble) (quorum_probe_finding{code="split-brain-risk"}) == 1
           for: 30s
           labels:
             severity: critical
             reason: split-brain-risk
           annotations:
-            summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} is at risk of a split brain.'
-            description: The members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} have voter lists that allow two separate majorities, so the next election can lose acknowledged writes. Do not restart the leader. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe {{ if $labels.namespace }}diagnose statefulset/{{ or $labels.ensemble $labels.statefulset "quorum-probe" | reReplaceAll "/.*" "" }} -n {{ $labels.namespace }}{{ else }}scan --ensemble{{ end }}" first, and "quorum-probe explain split-brain-risk" for the remedy.
+            summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble "quorum-probe" }} is at risk of a split brain.'
+            description: The members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble "quorum-probe" }} have voter lists that allow two separate majorities, so the next election can lose acknowledged writes. Do not restart the leader. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe {{ if $labels.namespace }}diagnose statefulset/{{ or $labels.ensemble "quorum-probe" | reReplaceAll "/.*" "" }} -n {{ $labels.namespace }}{{ else }}scan --ensemble{{ end }}" first, and "quorum-probe explain split-brain-risk" for the remedy.
         # For 15 minutes, an ensemble of at least three voters has had a bare majority. Kubernetes recovers from a node
         # failure in less time: five minutes to evict the pod, six minutes to detach its volume, and then the server's
         # startup.
@@ -409,9 +341,9 @@ spec:
             severity: critical
             reason: no-margin
           annotations:
-            summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} loses its quorum with one more failure.'
-            description: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} has had only a bare majority of its voters for 15 minutes. Do not restart any member that still works. Run "quorum-probe {{ if $labels.namespace }}diagnose statefulset/{{ or $labels.ensemble $labels.statefulset "quorum-probe" | reReplaceAll "/.*" "" }} -n {{ $labels.namespace }}{{ else }}scan --ensemble{{ end }}" first, and "quorum-probe explain QuorumMarginZero" for the remedy.'
-            details: Out of the quorum:{{ range $index, $_ := printf "quorum_probe_in_quorum{cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 0" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}. Critical findings:{{ range $index, $_ := printf "quorum_probe_finding{severity=\"critical\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ .Labels.code }} on {{ or .Labels.pod .Labels.instance }}{{ else }} none{{ end }}.
+            summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble "quorum-probe" }} loses its quorum with one more failure.'
+            description: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble "quorum-probe" }} has had only a bare majority of its voters for 15 minutes. Do not restart any member that still works. Run "quorum-probe {{ if $labels.namespace }}diagnose statefulset/{{ or $labels.ensemble "quorum-probe" | reReplaceAll "/.*" "" }} -n {{ $labels.namespace }}{{ else }}scan --ensemble{{ end }}" first, and "quorum-probe explain QuorumMarginZero" for the remedy.'
+            details: Out of the quorum:{{ range $index, $_ := printf "quorum_probe_in_quorum{cluster=%q,namespace=%q,ensemble=%q} == 0" $labels.cluster $labels.namespace $labels.ensemble | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}. Critical findings:{{ range $index, $_ := printf "quorum_probe_finding{severity=\"critical\",cluster=%q,namespace=%q,ensemble=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ .Labels.code }} on {{ or .Labels.pod .Labels.instance }}{{ else }} none{{ end }}.
         # For five minutes, an ensemble of at least three voters has had a smaller margin than it has with all of them.
         - alert: QuorumMembersMissing
           expr: |-
@@ -421,57 +353,57 @@ spec:
           labels:
             severity: warning
           annotations:
-            summary: Members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} are missing from its quorum.
-            description: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} can lose {{ $value }} more voters. Run "quorum-probe explain QuorumMembersMissing" for the remedy.'
-            details: Without a working link:{{ range $index, $_ := printf "quorum_probe_peer_linked{cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 0" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }} to {{ .Labels.peer }}{{ else }} none seen{{ end }}. Out of the quorum:{{ range $index, $_ := printf "quorum_probe_in_quorum{cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 0" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}.
+            summary: Members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble "quorum-probe" }} are missing from its quorum.
+            description: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble "quorum-probe" }} can lose {{ $value }} more voters. Run "quorum-probe explain QuorumMembersMissing" for the remedy.'
+            details: Without a working link:{{ range $index, $_ := printf "quorum_probe_peer_linked{cluster=%q,namespace=%q,ensemble=%q} == 0" $labels.cluster $labels.namespace $labels.ensemble | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }} to {{ .Labels.peer }}{{ else }} none seen{{ end }}. Out of the quorum:{{ range $index, $_ := printf "quorum_probe_in_quorum{cluster=%q,namespace=%q,ensemble=%q} == 0" $labels.cluster $labels.namespace $labels.ensemble | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}.
         # A member reports that new connections between the members would fail. The alert has no delay, because mesh
         # proxies can close the existing connections within a minute.
         - alert: QuorumAtRisk
-          expr: max by (cluster, namespace, ensemble, statefulset) (quorum_probe_finding{code="quorum-at-risk"}) == 1
+          expr: max by (cluster, namespace, ensemble) (quorum_probe_finding{code="quorum-at-risk"}) == 1
           labels:
             severity: warning
           annotations:
-            summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} works now but is about to lose its quorum.'
-            description: The members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} are connected but cannot open new connections to each other. The quorum can be lost at the next election or restart, or within a minute if the mesh drains the connections. Run "quorum-probe explain QuorumAtRisk" for the remedy.
-            details: Reported by:{{ range $index, $_ := printf "quorum_probe_finding{code=\"quorum-at-risk\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}. Their reports give the cause.
+            summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble "quorum-probe" }} works now but is about to lose its quorum.'
+            description: The members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble "quorum-probe" }} are connected but cannot open new connections to each other. The quorum can be lost at the next election or restart, or within a minute if the mesh drains the connections. Run "quorum-probe explain QuorumAtRisk" for the remedy.
+            details: Reported by:{{ range $index, $_ := printf "quorum_probe_finding{code=\"quorum-at-risk\",cluster=%q,namespace=%q,ensemble=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}. Their reports give the cause.
         # A member reports that the members held different data after the same transaction.
         - alert: QuorumDataDiverged
-          expr: max by (cluster, namespace, ensemble, statefulset) (quorum_probe_finding{code="data-diverged"}) == 1
+          expr: max by (cluster, namespace, ensemble) (quorum_probe_finding{code="data-diverged"}) == 1
           labels:
             severity: critical
             reason: data-diverged
           annotations:
-            summary: The members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} hold different data.
-            description: Members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} held different data after the same transaction, so the result of a read depends on the member. Restart no member. The diagnosis names the member in the minority. Run "quorum-probe {{ if $labels.namespace }}diagnose statefulset/{{ or $labels.ensemble $labels.statefulset "quorum-probe" | reReplaceAll "/.*" "" }} -n {{ $labels.namespace }}{{ else }}scan --ensemble{{ end }}" first, and "quorum-probe explain data-diverged" for the remedy.
+            summary: The members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble "quorum-probe" }} hold different data.
+            description: Members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble "quorum-probe" }} held different data after the same transaction, so the result of a read depends on the member. Restart no member. The diagnosis names the member in the minority. Run "quorum-probe {{ if $labels.namespace }}diagnose statefulset/{{ or $labels.ensemble "quorum-probe" | reReplaceAll "/.*" "" }} -n {{ $labels.namespace }}{{ else }}scan --ensemble{{ end }}" first, and "quorum-probe explain data-diverged" for the remedy.
         # For a minute, some members have been unable to reach each other while another reaches both. If that breaks
         # the quorum, QuorumLost sends the page.
         - alert: QuorumPartialPartition
-          expr: max by (cluster, namespace, ensemble, statefulset) (quorum_probe_finding{code="partial-partition"}) == 1
+          expr: max by (cluster, namespace, ensemble) (quorum_probe_finding{code="partial-partition"}) == 1
           for: 1m
           labels:
             severity: warning
           annotations:
-            summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} has a partial network partition.'
-            description: Some members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} have been unable to reach each other for a minute, while other members reach all of them. Run "quorum-probe explain QuorumPartialPartition" for the remedy.
-            details: Reported by:{{ range $index, $_ := printf "quorum_probe_finding{code=\"partial-partition\",cluster=%q,namespace=%q,ensemble=%q,statefulset=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble $labels.statefulset | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}. Their reports list the affected pairs.
+            summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble "quorum-probe" }} has a partial network partition.'
+            description: Some members of {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble "quorum-probe" }} have been unable to reach each other for a minute, while other members reach all of them. Run "quorum-probe explain QuorumPartialPartition" for the remedy.
+            details: Reported by:{{ range $index, $_ := printf "quorum_probe_finding{code=\"partial-partition\",cluster=%q,namespace=%q,ensemble=%q} == 1" $labels.cluster $labels.namespace $labels.ensemble | query | sortByLabel "pod" }}{{ if $index }},{{ end }} {{ or .Labels.pod .Labels.instance }}{{ else }} none seen{{ end }}. Their reports list the affected pairs.
         # Leadership has been lost and taken at least four times in 15 minutes, so each election counts twice. A
         # rolling restart causes two or three elections.
         # - The first line compares the scraped roles. It misses a leader that wins again between two scrapes.
         # - The other lines apply if a majority of the members have each left the quorum four times, as in a crash
-        #   loop. Sidecars up to 0.9.0 lack that counter. Unlike increase(), the subtraction ignores the losses before
-        #   a restart of the sidecar, so the rollouts of fixed targets do not add up.
+        #   loop. Unlike increase(), the subtraction ignores the losses before a restart of the sidecar, so the
+        #   rollouts of fixed targets do not add up.
         - alert: QuorumLeaderFlapping
           expr: |-
-            sum by (cluster, namespace, ensemble, statefulset) (changes(quorum_probe_member_role{role="leader"}[15m])) >= 8
-            or 2 * min by (cluster, namespace, ensemble, statefulset) (last_over_time(quorum_probe_quorum_losses_total[2m]) - min_over_time(quorum_probe_quorum_losses_total[15m]) >= 4)
-            and count by (cluster, namespace, ensemble, statefulset) (group by (cluster, namespace, ensemble, statefulset, pod, instance) (
+            sum by (cluster, namespace, ensemble) (changes(quorum_probe_member_role{role="leader"}[15m])) >= 8
+            or 2 * min by (cluster, namespace, ensemble) (last_over_time(quorum_probe_quorum_losses_total[2m]) - min_over_time(quorum_probe_quorum_losses_total[15m]) >= 4)
+            and count by (cluster, namespace, ensemble) (group by (cluster, namespace, ensemble, pod, instance) (
               last_over_time(quorum_probe_quorum_losses_total[2m]) - min_over_time(quorum_probe_quorum_losses_total[15m]) >= 4
-            )) >= max by (cluster, namespace, ensemble, statefulset) (cluster_namespace_ensemble:quorum_probe_majority:max)
+            )) >= max by (cluster, namespace, ensemble) (cluster_namespace_ensemble:quorum_probe_majority:max)
           labels:
             severity: warning
           annotations:
-            summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} keeps changing leaders.'
-            description: Leadership in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} was taken or lost {{ $value }} times in 15 minutes. Each change stops writes for the duration of an election. Run "quorum-probe explain QuorumLeaderFlapping" for the remedy.
+            summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble "quorum-probe" }} keeps changing leaders.'
+            description: Leadership in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble "quorum-probe" }} was taken or lost {{ $value }} times in 15 minutes. Each change stops writes for the duration of an election. Run "quorum-probe explain QuorumLeaderFlapping" for the remedy.
         # For an hour, a StatefulSet with a scraped pod has had pods without its current template. This rule needs
         # kube-state-metrics.
         - alert: QuorumPodsOutdated
@@ -488,7 +420,7 @@ spec:
         - alert: QuorumMemberOut
           expr: |-
             quorum_probe_in_quorum == 0
-            and on (cluster, namespace, ensemble, statefulset) cluster_namespace_ensemble:quorum_probe_in_quorum:max == 1
+            and on (cluster, namespace, ensemble) cluster_namespace_ensemble:quorum_probe_in_quorum:max == 1
           for: 5m
           labels:
             severity: warning
@@ -498,7 +430,7 @@ spec:
             details: Findings:{{ range $index, $_ := printf "quorum_probe_finding{cluster=%q,namespace=%q,pod=%q} == 1" $labels.cluster $labels.namespace $labels.pod | query | sortByLabel "code" }}{{ if $index }},{{ end }} {{ .Labels.code }}{{ else }} none{{ end }}.
         # For ten minutes, the sidecar's verdict has been unknown.
         - alert: QuorumMemberUnknown
-          expr: max by (cluster, namespace, ensemble, statefulset, pod) (quorum_probe_verdict{verdict="unknown"}) == 1
+          expr: max by (cluster, namespace, ensemble, pod) (quorum_probe_verdict{verdict="unknown"}) == 1
           for: 10m
           labels:
             severity: warning
@@ -510,8 +442,8 @@ spec:
         # listing the findings of all its members at every evaluation is expensive.
         - alert: QuorumMemberNotReady
           expr: |-
-            max by (cluster, namespace, ensemble, statefulset, pod) (quorum_probe_ready) == 0
-            unless on (cluster, namespace, ensemble, statefulset) (cluster_namespace_ensemble:quorum_probe_in_quorum:max == 0 unless cluster_namespace_ensemble:in_maintenance:count)
+            max by (cluster, namespace, ensemble, pod) (quorum_probe_ready) == 0
+            unless on (cluster, namespace, ensemble) (cluster_namespace_ensemble:quorum_probe_in_quorum:max == 0 unless cluster_namespace_ensemble:in_maintenance:count)
           for: 15m
           labels:
             severity: warning
@@ -521,7 +453,7 @@ spec:
             details: Findings:{{ range $index, $_ := printf "quorum_probe_finding{cluster=%q,namespace=%q,pod=%q} == 1" $labels.cluster $labels.namespace $labels.pod | query | sortByLabel "code" }}{{ if $index }},{{ end }} {{ .Labels.code }}{{ else }} none{{ end }}.
         # A critical finding without an alert of its own has lasted for five minutes.
         - alert: QuorumCriticalFinding
-          expr: max by (cluster, namespace, ensemble, statefulset, pod, code) (quorum_probe_finding{code=~"members-file-missing|multiple-writers|accepts-writes-alone|ztunnel-down|client-port-closed|peer-port-closed|mesh-refuses-peers|loopback-only-listener|listener-address-mismatch|exhausted-passthrough-ports|isolated|server-unresponsive|primary-lost|server-not-serving|shard-without-primary|data-diverged"}) == 1
+          expr: max by (cluster, namespace, ensemble, pod, code) (quorum_probe_finding{code=~"members-file-missing|multiple-writers|accepts-writes-alone|ztunnel-down|client-port-closed|peer-port-closed|mesh-refuses-peers|loopback-only-listener|listener-address-mismatch|exhausted-passthrough-ports|isolated|server-unresponsive|primary-lost|server-not-serving|shard-without-primary|data-diverged"}) == 1
           for: 5m
           labels:
             severity: warning
@@ -531,7 +463,7 @@ spec:
         # One of the listed findings has lasted for ten minutes, which is longer than a restart or a usual
         # resynchronization.
         - alert: QuorumWarningFinding
-          expr: max by (cluster, namespace, ensemble, statefulset, pod, code) (quorum_probe_finding{code=~"marked-down|members-down|coordinator-missing|server-rejects-connections|replication-broken|no-failover-candidate|former-voters|mesh-path-failed|election-port-blocked|mtu-black-hole|handshake-fails|port-in-no-service|lossy-link|slow-peer|file-descriptors-exhausted|server-status-incomplete|server-status-lost|client-port-loopback|unlisted-followers|stale-peer-address",severity="warning"}) == 1
+          expr: max by (cluster, namespace, ensemble, pod, code) (quorum_probe_finding{code=~"marked-down|members-down|coordinator-missing|server-rejects-connections|replication-broken|no-failover-candidate|former-voters|mesh-path-failed|election-port-blocked|mtu-black-hole|handshake-fails|port-in-no-service|lossy-link|slow-peer|file-descriptors-exhausted|server-status-incomplete|server-status-lost|client-port-loopback|unlisted-followers|stale-peer-address",severity="warning"}) == 1
           for: 10m
           labels:
             severity: warning
@@ -540,7 +472,7 @@ spec:
             description: The probe in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} has reported {{ $labels.code }} for 10 minutes. Run "quorum-probe explain {{ $labels.code }}" for the remedy.
         # For 30 seconds, a connection to a peer has been established although the peer does not respond.
         - alert: QuorumStalledLink
-          expr: max by (cluster, namespace, ensemble, statefulset, pod, port_role) (quorum_probe_stalled_links) > 0
+          expr: max by (cluster, namespace, ensemble, pod, port_role) (quorum_probe_stalled_links) > 0
           for: 30s
           labels:
             severity: warning
@@ -550,7 +482,7 @@ spec:
             details: Peers without a working link:{{ range $index, $_ := printf "quorum_probe_peer_linked{cluster=%q,namespace=%q,pod=%q} == 0" $labels.cluster $labels.namespace $labels.pod | query | sortByLabel "peer" }}{{ if $index }},{{ end }} {{ .Labels.peer }}{{ else }} none known{{ end }}.
         # For a minute, the mesh proxy has delivered the peers' connections to 127.0.0.1, where nothing listens.
         - alert: QuorumMeshLoopbackDelivery
-          expr: max by (cluster, namespace, ensemble, statefulset, pod) (quorum_probe_finding{code="mesh-loopback-delivery"}) == 1
+          expr: max by (cluster, namespace, ensemble, pod) (quorum_probe_finding{code="mesh-loopback-delivery"}) == 1
           for: 1m
           labels:
             severity: warning
@@ -559,7 +491,7 @@ spec:
             description: "{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance \"a pod of job quorum-probe\" }} listens for its peers on the pod's address, and the mesh proxy delivers their connections to 127.0.0.1, so it can never join the quorum. Run \"quorum-probe explain QuorumMeshLoopbackDelivery\" for the remedy."
         # For a minute, the server has left connections unaccepted or data unread.
         - alert: QuorumProcessHung
-          expr: max by (cluster, namespace, ensemble, statefulset, pod, code) (quorum_probe_finding{code=~"accept-queue-backlog|unread-bytes"}) == 1
+          expr: max by (cluster, namespace, ensemble, pod, code) (quorum_probe_finding{code=~"accept-queue-backlog|unread-bytes"}) == 1
           for: 1m
           labels:
             severity: warning
@@ -568,7 +500,7 @@ spec:
             description: The process in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} has left connections unaccepted or bytes unread for more than a minute ({{ $labels.code }}). Run "quorum-probe explain QuorumProcessHung" for the remedy.
         # For two minutes, the server's own status has contradicted its connections.
         - alert: QuorumServerDisagrees
-          expr: max by (cluster, namespace, ensemble, statefulset, pod) (quorum_probe_finding{code="srvr-disagrees"}) == 1
+          expr: max by (cluster, namespace, ensemble, pod) (quorum_probe_finding{code="srvr-disagrees"}) == 1
           for: 2m
           labels:
             severity: warning
@@ -578,7 +510,7 @@ spec:
         # For 30 seconds, requests have waited in this member without a commit. If commits stall on the leader or on
         # every member, an outage alert sends the page.
         - alert: QuorumCommitsStalled
-          expr: max by (cluster, namespace, ensemble, statefulset, pod, code) (quorum_probe_finding{code="commits-stalled"}) == 1
+          expr: max by (cluster, namespace, ensemble, pod, code) (quorum_probe_finding{code="commits-stalled"}) == 1
           for: 30s
           labels:
             severity: warning
@@ -587,7 +519,7 @@ spec:
             description: Requests are waiting in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }}, but nothing commits. Check for a stalled disk or a hung thread on this member and on the leader. Run "quorum-probe explain QuorumCommitsStalled" for the remedy.
         # For two minutes, the server has rejected requests or connections because it has reached a limit.
         - alert: QuorumServerRejectsWork
-          expr: max by (cluster, namespace, ensemble, statefulset, pod, code) (quorum_probe_finding{code=~"server-rejects-work|client-connection-limit"}) == 1
+          expr: max by (cluster, namespace, ensemble, pod, code) (quorum_probe_finding{code=~"server-rejects-work|client-connection-limit"}) == 1
           for: 2m
           labels:
             severity: warning
@@ -596,7 +528,7 @@ spec:
             description: The server in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} has reached a limit and has rejected requests or connections for two minutes ({{ $labels.code }}). The pod stays ready. Run "quorum-probe explain {{ $labels.code }}" for the remedy.
         # For ten minutes, the server has rejected the credentials with which the sidecar reads its status.
         - alert: QuorumServerLoginRejected
-          expr: max by (cluster, namespace, ensemble, statefulset, pod, code) (quorum_probe_finding{code="server-login-rejected",severity="warning"}) == 1
+          expr: max by (cluster, namespace, ensemble, pod, code) (quorum_probe_finding{code="server-login-rejected",severity="warning"}) == 1
           for: 10m
           labels:
             severity: warning
@@ -606,7 +538,7 @@ spec:
         # For five minutes, the sidecar has reported the member as ready without a quorum, so that the other pods can
         # be created or resolved.
         - alert: QuorumBootstrapReady
-          expr: max by (cluster, namespace, ensemble, statefulset, pod) (quorum_probe_bootstrap) == 1
+          expr: max by (cluster, namespace, ensemble, pod) (quorum_probe_bootstrap) == 1
           for: 5m
           labels:
             severity: warning
@@ -616,7 +548,7 @@ spec:
         # For five minutes, the sidecar's member list has differed from DNS, from its server or from the other
         # sidecars. Replacing a member makes the lists differ for less time.
         - alert: QuorumMembersMisnamed
-          expr: max by (cluster, namespace, ensemble, statefulset, pod, code) (quorum_probe_finding{code=~"service-mismatch|not-a-member|members-unresolved|member-list-mismatch|configured-voters-differ"}) == 1
+          expr: max by (cluster, namespace, ensemble, pod, code) (quorum_probe_finding{code=~"service-mismatch|not-a-member|members-unresolved|member-list-mismatch|configured-voters-differ"}) == 1
           for: 5m
           labels:
             severity: warning
@@ -627,8 +559,8 @@ spec:
         # The value is the remaining time.
         - alert: QuorumCertificateExpiring
           expr: |-
-            max by (cluster, namespace, ensemble, statefulset, pod) (quorum_probe_certificate_not_after_timestamp_seconds) - time()
-            and max by (cluster, namespace, ensemble, statefulset, pod) (quorum_probe_finding{code="certificate-expiring"}) == 1
+            max by (cluster, namespace, ensemble, pod) (quorum_probe_certificate_not_after_timestamp_seconds) - time()
+            and max by (cluster, namespace, ensemble, pod) (quorum_probe_finding{code="certificate-expiring"}) == 1
           for: 10m
           labels:
             severity: warning
@@ -640,11 +572,11 @@ spec:
         # these conditions.
         - alert: QuorumMemberFlapping
           expr: |-
-            max by (cluster, namespace, ensemble, statefulset, pod) (
+            max by (cluster, namespace, ensemble, pod) (
               resets(quorum_probe_ready[30m]) >= 3 and avg_over_time(quorum_probe_ready[5m]) < 0.5
               or changes(quorum_probe_finding{code="replication-broken"}[30m]) >= 5 and avg_over_time(quorum_probe_finding{code="replication-broken"}[5m]) > 0.5
             )
-            and on (cluster, namespace, ensemble, statefulset) avg_over_time(cluster_namespace_ensemble:quorum_probe_in_quorum:max[5m]) > 0.75
+            and on (cluster, namespace, ensemble) avg_over_time(cluster_namespace_ensemble:quorum_probe_in_quorum:max[5m]) > 0.75
           keep_firing_for: 5m
           labels:
             severity: warning
@@ -674,7 +606,7 @@ spec:
             description: Prometheus has discovered no target for the job quorum-probe for 10 minutes, so the state of all members is unknown. Run "quorum-probe explain QuorumProbeAbsent" for the remedy.
         # For ten minutes, a target has had no label that names its ensemble.
         - alert: QuorumProbeUnlabelled
-          expr: up{job="quorum-probe",ensemble="",statefulset=""}
+          expr: up{job="quorum-probe",ensemble=""}
           for: 10m
           labels:
             severity: warning
@@ -696,7 +628,7 @@ spec:
         # The sidecar has kept counting errors of one kind for 15 minutes. A single error keeps the expression true for
         # only ten.
         - alert: QuorumProbeScanErrors
-          expr: max by (cluster, namespace, ensemble, statefulset, pod, reason) (increase(quorum_probe_scan_errors_total[10m])) > 0
+          expr: max by (cluster, namespace, ensemble, pod, reason) (increase(quorum_probe_scan_errors_total[10m])) > 0
           for: 15m
           labels:
             severity: warning
@@ -705,7 +637,7 @@ spec:
             description: The probe in {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.pod $labels.instance "a pod of job quorum-probe" }} has counted {{ $labels.reason }} errors for 15 minutes. Its reports may be incomplete. Run "quorum-probe explain QuorumProbeScanErrors" for the remedy.
         # The sidecar has dropped log lines within the last 15 minutes.
         - alert: QuorumProbeLogDropped
-          expr: max by (cluster, namespace, ensemble, statefulset, pod) (increase(quorum_probe_log_lines_dropped_total[15m])) > 0
+          expr: max by (cluster, namespace, ensemble, pod) (increase(quorum_probe_log_lines_dropped_total[15m])) > 0
           labels:
             severity: warning
           annotations:
@@ -718,23 +650,11 @@ spec:
         # the last scrape.
         - alert: QuorumProbeRemoved
           expr: |-
-            max by (cluster, namespace, ensemble, statefulset) (max_over_time(cluster_namespace_ensemble:up:sum[1d]))
-            unless on (cluster, namespace, ensemble, statefulset) up{job="quorum-probe"}
+            max by (cluster, namespace, ensemble) (max_over_time(cluster_namespace_ensemble:up:sum[1d]))
+            unless on (cluster, namespace, ensemble) up{job="quorum-probe"}
           for: 15m
           labels:
             severity: warning
           annotations:
-            summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} has lost all its sidecars.'
-            description: Prometheus had targets for {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble $labels.statefulset "quorum-probe" }} within the last day, but has had none for 15 minutes, so the state of its members is unknown. Either all its pods are gone, which is a total outage, or the sidecar or the ensemble was removed. Run "quorum-probe explain QuorumProbeRemoved" for the remedy.
-    - name: quorum-probe.deprecated
-      rules:
-        - record: statefulset:quorum_probe_in_quorum:max
-          expr: max by (namespace, statefulset) (quorum_probe_in_quorum{statefulset!=""})
-        - record: statefulset:quorum_probe_leaders:sum
-          expr: sum by (namespace, statefulset) (quorum_probe_member_role{statefulset!="",role="leader"})
-        - record: statefulset:quorum_probe_members:max
-          expr: max by (namespace, statefulset) (quorum_probe_members{statefulset!=""})
-        - record: statefulset:quorum_probe_majority:max
-          expr: max by (namespace, statefulset) (quorum_probe_majority{statefulset!=""})
-        - record: statefulset:quorum_probe_quorum_margin:max
-          expr: max by (namespace, statefulset) (quorum_probe_quorum_margin{statefulset!=""})
+            summary: '{{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble "quorum-probe" }} has lost all its sidecars.'
+            description: Prometheus had targets for {{ with $labels.cluster }}{{ . }}/{{ end }}{{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.ensemble "quorum-probe" }} within the last day, but has had none for 15 minutes, so the state of its members is unknown. Either all its pods are gone, which is a total outage, or the sidecar or the ensemble was removed. Run "quorum-probe explain QuorumProbeRemoved" for the remedy.

@@ -11,7 +11,6 @@ group_eval_order:
   - quorum-probe.member
   - quorum-probe.probe
   - quorum-probe.removal
-  - quorum-probe.deprecated
 tests:
   - name: No alert fires for a healthy ensemble whose mesh closes idle election links.
     interval: 15s
@@ -877,27 +876,42 @@ tests:
               summary: data/redis-0 has the finding replication-broken.
               description: The probe in data/redis-0 has reported replication-broken for 10 minutes. Run "quorum-probe explain replication-broken" for the remedy.
 
-  - name: Older sidecars keep losing the quorum.
+  - name: An ensemble that keeps losing its quorum pages, although it has one at times.
     interval: 15s
     input_series:
       - series: 'quorum_probe_in_quorum{namespace="data",ensemble="zk",pod="zk-0"}'
         values: '1x3 0x2 1 0x2 1 0x2 1'
+      - series: 'quorum_probe_quorum_lost{namespace="data",ensemble="zk",pod="zk-0"}'
+        values: '0x11 1x3'
     alert_rule_test:
       - eval_time: 2m45s
-        alertname: QuorumWritesFailing
+        alertname: QuorumLost
       - eval_time: 3m
-        alertname: QuorumWritesFailing
+        alertname: QuorumLost
         exp_alerts:
           - exp_labels:
               ensemble: zk
               namespace: data
-              reason: repeated-failures
+              reason: no-majority
               severity: critical
             exp_annotations:
-              summary: Writes to data/zk keep failing.
-              description: data/zk has lost its quorum or rejected writes at least three times in five minutes. Run "quorum-probe diagnose statefulset/zk -n data" first, and "quorum-probe explain repeated-failures" for the remedy.
-              details: "Members that report blocked writes: none seen. Current findings: none."
+              summary: data/zk has no quorum.
+              description: The members of data/zk have been unable to form a majority for a minute, or they keep losing it. Stopped pods, the network and full disks are common causes. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe diagnose statefulset/zk -n data" first, and "quorum-probe explain no-majority" for the remedy.
+              details: "Out of the quorum: zk-0. Current findings: none."
       - eval_time: 3m
+        alertname: QuorumWritesFailing
+
+  - name: A missing peer does not page if the ensemble's records had another label until recently.
+    interval: 15s
+    input_series:
+      - series: 'cluster_namespace_ensemble:quorum_probe_in_quorum:max{namespace="data",ensemble="zk",statefulset="zk"}'
+        values: '1x3 stale'
+      - series: 'quorum_probe_in_quorum{namespace="data",ensemble="zk",pod="zk-2"}'
+        values: '_x4 1x20'
+      - series: 'quorum_probe_peer_linked{namespace="data",ensemble="zk",pod="zk-2",peer="zk-0"}'
+        values: '_x4 1x3 0x16'
+    alert_rule_test:
+      - eval_time: 5m
         alertname: QuorumLost
 
   - name: A scan is not stale merely because its scrape was long ago.
@@ -924,6 +938,8 @@ tests:
         values: '0x80'
       - series: 'quorum_probe_member_role{namespace="data",ensemble="zk",pod="zk-0",role="absent"}'
         values: '0x80'
+      - series: 'quorum_probe_primary{namespace="data",ensemble="zk",pod="zk-0"}'
+        values: '1x8 0x72'
       - series: 'quorum_probe_voters{namespace="data",ensemble="zk",pod="zk-0"}'
         values: '3x80'
       - series: 'quorum_probe_majority{namespace="data",ensemble="zk",pod="zk-0"}'
@@ -941,6 +957,8 @@ tests:
       - series: 'quorum_probe_member_role{namespace="data",ensemble="zk",pod="zk-1",role="looking"}'
         values: '0x80'
       - series: 'quorum_probe_member_role{namespace="data",ensemble="zk",pod="zk-1",role="absent"}'
+        values: '0x80'
+      - series: 'quorum_probe_primary{namespace="data",ensemble="zk",pod="zk-1"}'
         values: '0x80'
       - series: 'quorum_probe_voters{namespace="data",ensemble="zk",pod="zk-1"}'
         values: '3x80'
@@ -960,6 +978,8 @@ tests:
         values: '0x80'
       - series: 'quorum_probe_member_role{namespace="data",ensemble="zk",pod="zk-2",role="absent"}'
         values: '0x80'
+      - series: 'quorum_probe_primary{namespace="data",ensemble="zk",pod="zk-2"}'
+        values: '1x80'
       - series: 'quorum_probe_voters{namespace="data",ensemble="zk",pod="zk-2"}'
         values: '3x80'
       - series: 'quorum_probe_majority{namespace="data",ensemble="zk",pod="zk-2"}'
@@ -980,7 +1000,7 @@ tests:
             exp_annotations:
               summary: data/zk has a split brain.
               description: 2 members of data/zk accept writes independently. Do not restart or reconnect any member before you have backed up each side, because the writes of one side would be discarded. Run "quorum-probe diagnose statefulset/zk -n data" first, and "quorum-probe explain QuorumTwoLeaders" for the remedy.
-              details: "Primaries: none seen. Leaders: zk-0, zk-2."
+              details: "Primaries: zk-0, zk-2. Leaders: zk-0, zk-2."
       - eval_time: 7m
         alertname: QuorumTwoLeaders
 
@@ -2523,6 +2543,8 @@ tests:
         values: '1x8'
       - series: 'quorum_probe_writes_blocked{namespace="data",ensemble="etcd",pod="etcd-0"}'
         values: '0 1x3 0x3'
+      - series: 'quorum_probe_writes_failing{namespace="data",ensemble="etcd",pod="etcd-0",reason="database-full"}'
+        values: '_ _ 1x2 0x3'
       - series: 'quorum_probe_finding{namespace="data",ensemble="etcd",pod="etcd-0",code="server-rejects-work",severity="warning"}'
         values: '0 1x3 0x3'
     alert_rule_test:
@@ -2534,11 +2556,11 @@ tests:
           - exp_labels:
               ensemble: etcd
               namespace: data
-              reason: writes-blocked
+              reason: database-full
               severity: critical
             exp_annotations:
-              summary: Writes to data/etcd are failing.
-              description: A server of data/etcd has rejected writes for a minute, or its commits have stalled. Run "quorum-probe diagnose statefulset/etcd -n data" first, and "quorum-probe explain writes-blocked" for the remedy.
+              summary: "Writes to data/etcd are failing: database-full."
+              description: Writes to data/etcd, or to a part of its data, have failed for a minute or keep failing. The reason is database-full. Run "quorum-probe diagnose statefulset/etcd -n data" first, and "quorum-probe explain database-full" for the remedy.
               details: "Members that report blocked writes: etcd-0. Current findings: server-rejects-work on etcd-0."
       - eval_time: 6m
         alertname: QuorumWritesFailing
@@ -2546,11 +2568,11 @@ tests:
           - exp_labels:
               ensemble: etcd
               namespace: data
-              reason: writes-blocked
+              reason: database-full
               severity: critical
             exp_annotations:
-              summary: Writes to data/etcd are failing.
-              description: A server of data/etcd has rejected writes for a minute, or its commits have stalled. Run "quorum-probe diagnose statefulset/etcd -n data" first, and "quorum-probe explain writes-blocked" for the remedy.
+              summary: "Writes to data/etcd are failing: database-full."
+              description: Writes to data/etcd, or to a part of its data, have failed for a minute or keep failing. The reason is database-full. Run "quorum-probe diagnose statefulset/etcd -n data" first, and "quorum-probe explain database-full" for the remedy.
               details: "Members that report blocked writes: etcd-0. Current findings: server-rejects-work on etcd-0."
       - eval_time: 8m30s
         alertname: QuorumWritesFailing
@@ -2792,12 +2814,6 @@ tests:
         alertname: QuorumTwoLeaders
       - eval_time: 6m
         alertname: QuorumTwoLeaders
-    promql_expr_test:
-      - expr: cluster_namespace_ensemble:group_primaries:max
-        eval_time: 3m
-        exp_samples:
-          - labels: 'cluster_namespace_ensemble:group_primaries:max{namespace="data",ensemble="zk"}'
-            value: 2
 
   - name: The details of a lost quorum list its findings, and none that ended before it.
     interval: 15s

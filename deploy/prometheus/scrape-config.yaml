@@ -31,6 +31,3 @@ scrape_configs:
         regex: (.+);quorum-probe-(.+)
         replacement: $1/$2
         target_label: ensemble
-      # Sets the label of the first release, which older alerts and dashboards use.
-      - source_labels: [ensemble]
-        target_label: statefulset

@@ -5,7 +5,6 @@ import { join } from 'node:path';
 import test from 'node:test';
 import { PodMonitor } from '@kubernetes-models/prometheus-operator/monitoring.coreos.com/v1/PodMonitor';
 import { PrometheusRule } from '@kubernetes-models/prometheus-operator/monitoring.coreos.com/v1/PrometheusRule';
-import { NetworkPolicy } from 'kubernetes-models/networking.k8s.io/v1/NetworkPolicy';
 import { ConfigMap } from 'kubernetes-models/v1/ConfigMap';
 import { parse } from 'yaml';
 import * as z from 'zod';
@@ -18,7 +17,6 @@ import { run } from './tools.ts';
 
 const chart = join(deployFolder, 'chart');
 const needsHelm = { skip: skipWithout('helm') };
-const EVERYTHING = ['networkPolicy.enabled=true', 'networkPolicy.namespaces={a,b}'];
 const WITHOUT_OPERATOR = ['scrape.kind=ConfigMap', 'rules.kind=ConfigMap'];
 
 function rendered(...settings: string[]): Manifest[] {
@@ -135,12 +133,13 @@ test('rules.keepFiringFor=false omits keep_firing_for', needsHelm, () => {
   );
 });
 
-test('the chart renders a NetworkPolicy for each listed namespace', needsHelm, () => {
-  const policies = rendered(...EVERYTHING).filter(({ kind }) => kind === 'NetworkPolicy');
-  assert.deepEqual(
-    policies.map(({ metadata }) => metadata['namespace']),
-    ['a', 'b'],
-  );
+test('stored values for removed features have no effect', needsHelm, () => {
+  const stored = [
+    'networkPolicy.enabled=false',
+    'networkPolicy.namespaces={a,b}',
+    'networkPolicy.prometheusNamespace=monitoring',
+  ];
+  assert.deepEqual(rendered(...stored), rendered());
 });
 
 test('each part can be switched off', needsHelm, () => {
@@ -152,9 +151,10 @@ for (const [setting, complaint] of [
   ['scrape.enable=true', /additional properties 'enable' not allowed/],
   ['scrape.kind=ServiceMonitor', /kind/],
   ['networkPolicy.namespaces=a', /namespaces/],
+  ['networkPolicy.enabled=true', /inject --prometheus-namespace.*networkPolicy\.enabled=false/],
   ['gate.enabled=true', /additional properties 'gate' not allowed/],
 ] as const) {
-  test(`the schema refuses ${setting}`, needsHelm, () => {
+  test(`the chart refuses ${setting}`, needsHelm, () => {
     const { status, stderr } = spawnSync(
       toolPath('helm'),
       ['template', 'probe', chart, '--set', setting],
@@ -167,13 +167,12 @@ for (const [setting, complaint] of [
 
 const MODELS: Readonly<Record<string, new (data: never) => { validate(): void }>> = {
   ConfigMap,
-  NetworkPolicy,
   PodMonitor,
   PrometheusRule,
 };
 
 test("the chart's objects conform to the Kubernetes schemas", needsHelm, () => {
-  for (const manifest of [...rendered(...EVERYTHING), ...rendered(...WITHOUT_OPERATOR)]) {
+  for (const manifest of [...rendered(), ...rendered(...WITHOUT_OPERATOR)]) {
     const Model = MODELS[manifest.kind];
     assert.ok(Model, manifest.kind);
     Reflect.construct(Model, [manifest]).validate();

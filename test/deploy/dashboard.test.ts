@@ -81,8 +81,7 @@ test('every recording rule is used by an alert, a dashboard or another rule', ()
   ].join('\n');
   assert.deepEqual(
     recorded.filter((name) => !used.includes(name)),
-    // This record was released, so users' own queries may read it.
-    ['cluster_namespace_ensemble:group_primaries:max'],
+    [],
   );
 });
 

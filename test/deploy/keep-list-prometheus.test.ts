@@ -257,16 +257,9 @@ test('alerts, recording rules and dashboards show the same with the keep-list as
   });
 
   const atSeconds = Date.now() / 1000;
-  // These records have a value only with missing targets, kube-state-metrics or older sidecars.
-  const {
-    departed,
-    desiredReplicas,
-    readyReplicas,
-    lostReplicas,
-    inMaintenance,
-    olderWritesBlocked,
-    ...records
-  } = buildRecordingRules(DEFAULT_SETTINGS);
+  // These records have a value only with missing targets or kube-state-metrics.
+  const { departed, desiredReplicas, readyReplicas, lostReplicas, inMaintenance, ...records } =
+    buildRecordingRules(DEFAULT_SETTINGS);
   for (const { record } of Object.values(records)) {
     await t.test(`${record} is recorded alike`, async () => {
       const [whole = [], kept = []] = await Promise.all(

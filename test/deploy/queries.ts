@@ -2,16 +2,7 @@ import { METRICS } from '../../src/http/metrics.ts';
 import { FINDING_CODES } from '../../src/problems/findings.ts';
 
 /** Labels that scraping adds to every series. */
-const TARGET_LABELS = [
-  'cluster',
-  'namespace',
-  'ensemble',
-  'statefulset',
-  'pod',
-  'job',
-  'instance',
-  'container',
-];
+const TARGET_LABELS = ['cluster', 'namespace', 'ensemble', 'pod', 'job', 'instance', 'container'];
 
 const labelsByMetric = new Map(METRICS.map(({ name, labels }) => [name, labels]));
 const codes = new Set<string>(FINDING_CODES.map(({ code }) => code));

@@ -102,7 +102,7 @@ test('no alert fires for a healthy ensemble behind a mesh that closes idle conne
 
 test('each page is short, and reads no other alert', () => {
   for (const { alert, expr, annotations } of pages) {
-    // vmalert sees a record late. QuorumTwoLeaders therefore has one proof for each of three gauges,
+    // vmalert sees a record late. QuorumTwoLeaders therefore has one proof for each of two gauges,
     // and excludes absent members from both of its counts. Two rules of QuorumLost read the ready replicas themselves.
     const allowance = expr.includes('kube_statefulset_status_replicas_ready') ? 500 : 0;
     const maxLength = alert === 'QuorumTwoLeaders' ? 1700 : 900 + allowance;
@@ -190,7 +190,7 @@ test('the recording rules query only exported metrics', () => {
   for (const { record } of records)
     assert.match(
       record,
-      /^(cluster_namespace_ensemble(_role|_owner|_reason|_instance)?|statefulset):\w+:(max|sum|count)$/,
+      /^cluster_namespace_ensemble(_role|_owner|_reason|_instance)?:\w+:(max|sum|count)$/,
     );
 });
 

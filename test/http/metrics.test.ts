@@ -131,7 +131,7 @@ test('the number of series does not depend on the state and stays within the doc
   };
   const three = await seriesWith(PEERS.slice(0, 2));
   assert.ok(three <= 380, `${three} series`);
-  assert.equal(await seriesWith(PEERS.slice(0, 4)), three + 2 * 10);
+  assert.equal(await seriesWith(PEERS.slice(0, 4)), three + 2 * 9);
 });
 
 test("a leader's metrics match the golden file, except for the process metrics", async (t) => {

@@ -1,7 +1,7 @@
 import type { Alert } from './alert.ts';
 import { buildInhibitRules } from './inhibition.ts';
 import { buildAlerts } from './rules.ts';
-import { getGroupingLabels, type RuleSettings } from './settings.ts';
+import type { RuleSettings } from './settings.ts';
 
 /** A child route sets its own grouping, so that it does not depend on that of its parent. */
 interface Route {
@@ -30,7 +30,7 @@ export function buildPageRoute(settings: RuleSettings): Route {
     receiver: 'pages',
     matchers: matchAlerts(settings, 'critical'),
     // A pager opens one incident for each group. Another alert must open a new one, but another reason must not.
-    group_by: ['alertname', ...getGroupingLabels(settings)],
+    group_by: ['alertname', ...settings.by],
     group_wait: '30s',
     // Prometheus repeats a resolved alert for 15 minutes, which keeps its group open. A second outage
     // then waits for this interval, so the interval must be shorter than the shortest page.
@@ -42,7 +42,7 @@ function buildTicketRoute(settings: RuleSettings): Route {
   return {
     receiver: 'tickets',
     matchers: matchAlerts(settings, 'warning'),
-    group_by: getGroupingLabels(settings),
+    group_by: settings.by,
     group_wait: '30s',
     group_interval: '5m',
   };

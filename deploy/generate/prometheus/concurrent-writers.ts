@@ -25,14 +25,11 @@ const SPARSE_SAMPLES: Period = { startAgoSeconds: 180, endAgoSeconds: 125 };
 export function countConcurrentWriters(settings: RuleSettings, period: Period): string {
   const ensemble = formatLabels(settings);
   const member = formatLabels(settings, 'pod', 'instance');
-  const startAgo = formatDuration(period.startAgoSeconds);
   const away = selectAway(settings, period);
   const writers = countMembers(
     settings,
-    `(${selectSteady('quorum_probe_primary', period)}`,
-    `or ${selectSteady('quorum_probe_member_role{role="leader"}', period)}`,
-    `  unless ignoring (role) (last_over_time(quorum_probe_primary[${startAgo}]) or min_over_time(quorum_probe_in_quorum[${startAgo}]) == 0))`,
-    `unless ignoring (role) ${away}`,
+    selectSteady('quorum_probe_primary', period),
+    `unless ${away}`,
   );
   return [
     `${writers} > 1`,

@@ -127,7 +127,7 @@ function buildFlappingAlert({ settings, templates, records }: AlertContext): Ale
     comment: [
       'Leadership has been lost and taken at least four times in 15 minutes, so each election counts twice. A rolling restart causes two or three elections.',
       '- The first line compares the scraped roles. It misses a leader that wins again between two scrapes.',
-      '- The other lines apply if a majority of the members have each left the quorum four times, as in a crash loop. Sidecars up to 0.9.0 lack that counter. Unlike increase(), the subtraction ignores the losses before a restart of the sidecar, so the rollouts of fixed targets do not add up.',
+      '- The other lines apply if a majority of the members have each left the quorum four times, as in a crash loop. Unlike increase(), the subtraction ignores the losses before a restart of the sidecar, so the rollouts of fixed targets do not add up.',
     ].join('\n'),
     expr: [
       `sum by ${ensemble} (changes(quorum_probe_member_role{role="leader"}[15m])) >= 8`,

@@ -1,7 +1,7 @@
 import type { AlertName } from '../../../src/problems/alert-names.ts';
 import type { Alert } from './alert.ts';
 import { buildAlerts } from './rules.ts';
-import { getGroupingLabels, type RuleSettings } from './settings.ts';
+import type { RuleSettings } from './settings.ts';
 
 /** An Alertmanager inhibition rule. A firing source alert mutes target alerts with equal labels. */
 export interface InhibitRule {
@@ -13,7 +13,7 @@ export interface InhibitRule {
 /** Builds one inhibition rule for each alert that explains other alerts. */
 export function buildInhibitRules(settings: RuleSettings): readonly InhibitRule[] {
   const alerts = buildAlerts(settings);
-  const by = getGroupingLabels(settings);
+  const { by } = settings;
   return [
     ...buildRules(alerts, by, listEnsembleSources),
     ...buildRules(alerts, [...by, 'pod'], listPodSources),

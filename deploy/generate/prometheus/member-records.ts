@@ -1,5 +1,5 @@
 import { buildSidecarUpQuery, formatLabels, type RecordingRule } from './promql.ts';
-import { LEGACY_ENSEMBLE_LABEL, type RuleSettings, supportsLegacyLabel } from './settings.ts';
+import type { RuleSettings } from './settings.ts';
 
 /** The recording rules that aggregate the members' gauges. */
 export type MemberRecords = Readonly<
@@ -58,12 +58,7 @@ export function buildMemberRecords(settings: RuleSettings): MemberRecords {
       record: `${level}_role:quorum_probe_member_role:sum`,
       expr: `sum by ${formatLabels(settings, 'role')} (quorum_probe_member_role)`,
     },
-    // Sidecars of the first release export this value as `quorum_probe_members`.
-    votersMax: aggregate(
-      'max',
-      'quorum_probe_voters',
-      'quorum_probe_voters or quorum_probe_members',
-    ),
+    votersMax: aggregate('max', 'quorum_probe_voters'),
     majorityMax: aggregate('max', 'quorum_probe_majority'),
     marginMax: aggregate('max', 'quorum_probe_quorum_margin'),
     readySum: aggregate('sum', 'quorum_probe_ready'),
@@ -74,25 +69,4 @@ export function buildMemberRecords(settings: RuleSettings): MemberRecords {
 /** Builds the clause that removes the series of departed targets from a query. */
 export function excludeDeparted(settings: RuleSettings, { record }: RecordingRule): string {
   return `unless on ${formatLabels(settings, 'pod', 'instance')} ${record}`;
-}
-
-/**
- * Builds the deprecated recording rules, which users' own dashboards and alerts may still query.
- */
-export function buildLegacyRecordingRules(settings: RuleSettings): readonly RecordingRule[] {
-  if (!supportsLegacyLabel(settings)) return [];
-  const record = (operation: string, metric: string, matcher = ''): RecordingRule => ({
-    record: `${LEGACY_ENSEMBLE_LABEL}:${metric}:${operation}`,
-    expr: `${operation} by (namespace, ${LEGACY_ENSEMBLE_LABEL}) (${metric}{${LEGACY_ENSEMBLE_LABEL}!=""${matcher}})`,
-  });
-  return [
-    record('max', 'quorum_probe_in_quorum'),
-    {
-      ...record('sum', 'quorum_probe_member_role', ',role="leader"'),
-      record: `${LEGACY_ENSEMBLE_LABEL}:quorum_probe_leaders:sum`,
-    },
-    record('max', 'quorum_probe_members'),
-    record('max', 'quorum_probe_majority'),
-    record('max', 'quorum_probe_quorum_margin'),
-  ];
 }

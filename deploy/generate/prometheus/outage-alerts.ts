@@ -5,7 +5,12 @@
 import { type AlertContext, type Page, SPLIT_BRAIN_CAUTION } from './alert.ts';
 import { countConcurrentWriters, FREQUENT_SAMPLES } from './concurrent-writers.ts';
 import { listCurrentFindings, listPodsOutOfQuorum, listPodsWith } from './member-lists.ts';
-import { QUORUM_LOST, selectContradiction, WRITES_ALONE } from './outage-records.ts';
+import {
+  QUORUM_LOST,
+  selectContradiction,
+  WRITES_ALONE,
+  WRITES_BLOCKED,
+} from './outage-records.ts';
 import { formatLabels, matchFindings, maxBy, type RecordingRule } from './promql.ts';
 
 /**
@@ -20,16 +25,13 @@ const KEEP_FIRING_FOR = '3m';
 /** If no sidecar gives evidence any more, the last evidence counts for this long. */
 const EVIDENCE_WINDOW = '10m';
 
-/** This member knows why writes fail, so QuorumWritesFailing sends the page. */
-const NAMES_REASON = `quorum_probe_writes_blocked == 1 and ${QUORUM_LOST}`;
-
 type OutagePage = Omit<Page, 'severity' | 'keepFiringFor'>;
 
 export function buildOutageAlerts(context: AlertContext): readonly Page[] {
   return [
     buildTwoLeadersAlert(context),
     ...buildLostAlerts(context),
-    ...buildWritesFailingAlerts(context),
+    buildWritesFailingAlert(context),
     buildWritesAloneAlert(context),
   ].map((page) => ({ ...page, severity: 'critical', keepFiringFor: KEEP_FIRING_FOR }));
 }
@@ -43,7 +45,7 @@ function buildTwoLeadersAlert(context: AlertContext): OutagePage {
       'Several members have acted as the only writer at the same time: leaders, standalone servers or primaries. Their last samples alone do not prove that, because a former writer keeps its sample until its next scrape, and even longer if its pod is replaced.',
       'A member counts if it was a writer in a sample at least a minute ago, in all samples since, and in one of the last 35 seconds. Two such members overlapped for at least 25 seconds, which is longer than a planned failover of a primary takes.',
       '- A member does not count if it was unreachable during those 25 seconds, or if its sidecar has restarted since the first sample. A master that returns after a reboot is a primary until it is demoted seconds later.',
-      '- The first count is for systems with one writer. Sidecars before 0.7.0 report only leaders, and a hung former leader is out of the quorum.',
+      '- The first count is for systems with one writer.',
       '- The second count is for Sentinels that monitor several groups. The value of the gauge identifies the group.',
       '- With scrapes every minute, both members have a recent sample only for a few seconds, which the subquery finds.',
     ].join('\n'),
@@ -90,11 +92,11 @@ function buildLostAlerts(context: AlertContext): readonly OutagePage[] {
       reason: 'all-members-out',
       explainedBy: 'all-members-out',
       comment:
-        'No member has confirmed a quorum for a minute, but no sidecar reports the loss: the servers are stopped, or the sidecars have restarted or are older than 0.7.0. The record combines the results of two groups, so it can be absent for one evaluation when the pods leave or return. The second line bridges that gap while no pod is ready. The other lines leave the outage to the rules above and below, and excuse an installation or a removal. The rule below takes over only after three consecutive evaluations without pods, because it misses pods that keep returning.',
+        'No member has confirmed a quorum for a minute, but no sidecar reports the loss: the servers are stopped, or the sidecars have restarted. The record combines the results of two groups, so it can be absent for one evaluation when the pods leave or return. The second line bridges that gap while no pod is ready. The other lines leave the outage to the rules above and below, and excuse an installation or a removal. The rule below takes over only after three consecutive evaluations without pods, because it misses pods that keep returning.',
       expr: [
         `(${hasQuorum.record}`,
         `  or last_over_time(${hasQuorum.record}[70s]) and ${readyReplicas.record} == 0) == 0`,
-        `unless ${on} (${QUORUM_LOST} == 1 or ${NAMES_REASON})`,
+        `unless ${on} (${QUORUM_LOST} == 1 or ${WRITES_BLOCKED} == 1)`,
         `unless ${isReported}`,
         `unless ${selectLostThreeTimes(lostReplicas)}`,
         `unless ${inMaintenance.record}`,
@@ -130,57 +132,24 @@ function selectLostThreeTimes({ record }: RecordingRule): string {
   ].join('\n');
 }
 
-function buildWritesFailingAlerts(context: AlertContext): readonly OutagePage[] {
+function buildWritesFailingAlert(context: AlertContext): OutagePage {
   const { settings, templates, records } = context;
   const { ensemble } = templates;
-  const { olderWritesBlocked, writable, writesFailing } = records;
-  const on = `on ${formatLabels(settings)}`;
-  const summary = `Writes to ${ensemble} are failing: {{ $labels.reason }}.`;
-  const details = `Members that report blocked writes:${listPodsWith(context, 'quorum_probe_writes_blocked')}. Current findings:${listCurrentFindings(context)}.`;
-  return [
-    {
-      name: 'QuorumWritesFailing',
-      reason: null,
-      explainedBy: '{{ $labels.reason }}',
-      comment:
-        'A sidecar has seen blocked writes for a minute, or repeatedly, and has named the reason. The second line continues the alert for ten minutes if all scrapes then fail.',
-      expr: [
-        `${writesFailing.expr} == 1`,
-        `or on ${formatLabels(settings, 'reason')} last_over_time(${writesFailing.record}[${EVIDENCE_WINDOW}]) == 1`,
-      ].join('\n'),
-      summary,
-      description: `Writes to ${ensemble}, or to a part of its data, have failed for a minute or keep failing. The reason is {{ $labels.reason }}.`,
-      details,
-    },
-    {
-      name: 'QuorumWritesFailing',
-      reason: 'writes-blocked',
-      explainedBy: 'writes-blocked',
-      comment:
-        'A sidecar before 0.7.0, which names no reason, has shown blocked writes for a minute, and no newer one reports them.',
-      expr: `${olderWritesBlocked.record} == 1\nunless ${on} ${writesFailing.record} == 1`,
-      for: UNBROKEN,
-      summary: `Writes to ${ensemble} are failing.`,
-      description: `A server of ${ensemble} has rejected writes for a minute, or its commits have stalled.`,
-      details,
-    },
-    {
-      name: 'QuorumWritesFailing',
-      reason: 'repeated-failures',
-      explainedBy: 'repeated-failures',
-      comment:
-        'Sidecars before 0.7.0 keep no time. If the ensemble has one, this rule fires when writes fail for the third time in five minutes, and have failed for over a third of that time. The elections of a rollout take less.',
-      expr: [
-        `${writable.record} == 0`,
-        `and changes(${writable.record}[5m]) >= 5`,
-        `and avg_over_time(${writable.record}[5m]) < 0.65`,
-        `and ${on} (quorum_probe_in_quorum unless ${QUORUM_LOST})`,
-      ].join('\n'),
-      summary: `Writes to ${ensemble} keep failing.`,
-      description: `${ensemble} has lost its quorum or rejected writes at least three times in five minutes.`,
-      details,
-    },
-  ];
+  const { writesFailing } = records;
+  return {
+    name: 'QuorumWritesFailing',
+    reason: null,
+    explainedBy: '{{ $labels.reason }}',
+    comment:
+      'A sidecar has seen blocked writes for a minute, or repeatedly, and has named the reason. The second line continues the alert for ten minutes if all scrapes then fail.',
+    expr: [
+      `${writesFailing.expr} == 1`,
+      `or on ${formatLabels(settings, 'reason')} last_over_time(${writesFailing.record}[${EVIDENCE_WINDOW}]) == 1`,
+    ].join('\n'),
+    summary: `Writes to ${ensemble} are failing: {{ $labels.reason }}.`,
+    description: `Writes to ${ensemble}, or to a part of its data, have failed for a minute or keep failing. The reason is {{ $labels.reason }}.`,
+    details: `Members that report blocked writes:${listPodsWith(context, WRITES_BLOCKED)}. Current findings:${listCurrentFindings(context)}.`,
+  };
 }
 
 function buildWritesAloneAlert(context: AlertContext): OutagePage {

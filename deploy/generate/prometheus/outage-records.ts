@@ -5,7 +5,7 @@
 import { listFindingCodes } from '../../../src/problems/findings.ts';
 import { buildConcurrentWritersRecord } from './concurrent-writers.ts';
 import { excludeDeparted, type MemberRecords } from './member-records.ts';
-import { countMembers, formatLabels, matchFindings, maxBy, type RecordingRule } from './promql.ts';
+import { formatLabels, matchFindings, maxBy, type RecordingRule } from './promql.ts';
 import { type ReplicaRecords, selectWithReadyPeers } from './replica-records.ts';
 import type { RuleSettings } from './settings.ts';
 
@@ -14,11 +14,8 @@ export type OutageRecords = Readonly<
     | 'inMaintenance'
     | 'quorumLost'
     | 'writesFailing'
-    | 'activeLeaders'
-    | 'groupPrimaries'
     | 'concurrentWriters'
     | 'hasQuorum'
-    | 'olderWritesBlocked'
     | 'writable',
     RecordingRule
   >
@@ -26,23 +23,18 @@ export type OutageRecords = Readonly<
 
 type Inputs = MemberRecords & ReplicaRecords;
 
-/** Every sidecar since 0.7.0 exports this gauge, so its absence identifies an older one. */
 export const QUORUM_LOST = 'quorum_probe_quorum_lost';
 /** This state has its own page, because the usual repair of a lost quorum would discard writes. */
 export const WRITES_ALONE = `quorum_probe_finding{${matchFindings('QuorumLost')}}`;
-const WRITES_BLOCKED = 'quorum_probe_writes_blocked';
-const LEADERS = 'quorum_probe_member_role{role="leader"} == 1';
+export const WRITES_BLOCKED = 'quorum_probe_writes_blocked';
 const IN_QUORUM = 'quorum_probe_in_quorum';
-const OUT_OF_QUORUM = `${IN_QUORUM} == 0`;
 
 /** Builds the rules in the order in which Prometheus must evaluate them. */
 export function buildOutageRecords(settings: RuleSettings, inputs: Inputs): OutageRecords {
   const level = settings.by.join('_');
   const ensemble = formatLabels(settings);
   const inMaintenance = buildMaintenanceRecord(settings, inputs);
-  const activeLeaders = buildActiveLeadersRecord(settings, inputs);
   const hasQuorum = buildHasQuorumRecord(settings, inputs);
-  const olderWritesBlocked = buildOlderWritesBlockedRecord(settings, activeLeaders);
   return {
     inMaintenance,
     quorumLost: {
@@ -56,17 +48,14 @@ export function buildOutageRecords(settings: RuleSettings, inputs: Inputs): Outa
       record: `${level}_reason:quorum_probe_writes_failing:max`,
       expr: maxBy(settings, ['reason'], 'quorum_probe_writes_failing'),
     },
-    activeLeaders,
-    groupPrimaries: buildGroupPrimariesRecord(settings, inputs),
     concurrentWriters: buildConcurrentWritersRecord(settings),
     hasQuorum,
-    olderWritesBlocked,
     writable: {
       comment:
         '1 if the ensemble has a quorum and no member reports blocked writes. The sidecars send no write, so this does not prove that a write would commit. The record is absent if the scraped members are out of the quorum but cannot speak for the ensemble.',
       record: `${level}:writable:max`,
       expr: [
-        `0 * ${maxBy(settings, [], `${WRITES_BLOCKED} == 1 or ${olderWritesBlocked.record}`)}`,
+        `0 * ${maxBy(settings, [], `${WRITES_BLOCKED} == 1`)}`,
         `or on ${ensemble} ${hasQuorum.record}`,
         `  unless (${hasQuorum.record} == 0 and ${inMaintenance.record} unless on ${ensemble} quorum_probe_voters == 1)`,
       ].join('\n'),
@@ -129,38 +118,11 @@ function buildMaintenanceRecord(
   };
 }
 
-function buildActiveLeadersRecord(settings: RuleSettings, { departed }: Inputs): RecordingRule {
-  return {
-    comment:
-      "The number of leaders, by the members' last samples. A hung former leader keeps its role, so leaders that are known to be out of the quorum do not count.",
-    record: `${settings.by.join('_')}:active_leaders:count`,
-    expr: countMembers(
-      settings,
-      `${LEADERS} unless ignoring (role) ${OUT_OF_QUORUM}`,
-      excludeDeparted(settings, departed),
-    ),
-  };
-}
-
-function buildGroupPrimariesRecord(settings: RuleSettings, { departed }: Inputs): RecordingRule {
-  const ensemble = formatLabels(settings);
-  return {
-    comment:
-      'The largest number of members that accept the writes of one monitored group, by their last samples. The value of the gauge identifies the group, and the range bridges a failed scrape. No alert reads this record, because it is 2 after a failover too.',
-    record: `${settings.by.join('_')}:group_primaries:max`,
-    expr: [
-      `max by ${ensemble} (count_values by ${ensemble} ("primary_group", max by ${formatLabels(settings, 'pod', 'instance')} (`,
-      '  (quorum_probe_primary_group or last_over_time(quorum_probe_primary_group[40s])) > 0',
-      `  ${excludeDeparted(settings, departed)}`,
-      ')))',
-    ].join('\n'),
-  };
-}
-
 function buildHasQuorumRecord(
   settings: RuleSettings,
   { inQuorumMax, lostReplicas }: Inputs,
 ): RecordingRule {
+  const ensemble = formatLabels(settings);
   const codes = ['peer-missing', ...listFindingCodes('network-fault')].join('|');
   return {
     comment:
@@ -170,28 +132,9 @@ function buildHasQuorumRecord(
       // The comparison drops NaN, which is the maximum only if no member knows its state.
       `${inQuorumMax.record} >= 0`,
       `or 0 * ${lostReplicas.record}`,
-      `or 0 * (max_over_time(${inQuorumMax.record}[6h]) == 1) and on ${formatLabels(settings)}`,
+      // The range also finds series whose labels have changed since, and those must not count as another ensemble.
+      `or on ${ensemble} 0 * (${maxBy(settings, [], `max_over_time(${inQuorumMax.record}[6h])`)} == 1) and on ${ensemble}`,
       `  (quorum_probe_peer_linked == 0 or quorum_probe_finding{code=~"${codes}"} == 1)`,
-    ].join('\n'),
-  };
-}
-
-function buildOlderWritesBlockedRecord(
-  settings: RuleSettings,
-  activeLeaders: RecordingRule,
-): RecordingRule {
-  const selectFinding = (code: string): string => `quorum_probe_finding{code="${code}"} == 1`;
-  return {
-    comment:
-      '1 if a sidecar before 0.7.0 shows blocked writes. Before 0.6.0, findings stand in for the gauge: a refusal by a member that is not out of the quorum, or stalled commits on a leader that has no successor.',
-    record: `${settings.by.join('_')}:older_sidecars_writes_blocked:max`,
-    expr: [
-      `max by ${formatLabels(settings)} (`,
-      `  ${WRITES_BLOCKED} == 1 unless ${QUORUM_LOST}`,
-      `  or ${selectFinding('server-rejects-work')} unless ignoring (code, severity) (${WRITES_BLOCKED} or ${OUT_OF_QUORUM})`,
-      `  or ${selectFinding('commits-stalled')} and ignoring (code, severity, role) ${LEADERS}`,
-      `    unless ignoring (code, severity) ${WRITES_BLOCKED} unless on ${formatLabels(settings)} ${activeLeaders.record}`,
-      ')',
     ].join('\n'),
   };
 }

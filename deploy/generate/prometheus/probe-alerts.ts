@@ -1,6 +1,5 @@
 import { type Alert, type AlertContext, OUTAGE_ALERTS } from './alert.ts';
 import { buildSidecarUpQuery, formatLabels, maxBy } from './promql.ts';
-import { getGroupingLabels } from './settings.ts';
 
 const LAST_SCAN = 'quorum_probe_last_scan_timestamp_seconds';
 
@@ -11,7 +10,6 @@ export function buildProbeAlerts(context: AlertContext): readonly Alert[] {
 
 function buildScrapeAlerts({ settings, templates }: AlertContext): readonly Alert[] {
   const ensemble = settings.by.at(-1) ?? '';
-  const names = getGroupingLabels(settings).slice(settings.by.length - 1);
   const up = `up{job="${settings.job}"}`;
   return [
     {
@@ -37,7 +35,7 @@ function buildScrapeAlerts({ settings, templates }: AlertContext): readonly Aler
     {
       name: 'QuorumProbeUnlabelled',
       comment: 'For ten minutes, a target has had no label that names its ensemble.',
-      expr: `up{${[`job="${settings.job}"`, ...names.map((label) => `${label}=""`)].join(',')}}`,
+      expr: `up{job="${settings.job}",${ensemble}=""}`,
       for: '10m',
       severity: 'warning',
       summary: `The probe in ${templates.pod} has no label that names its ensemble.`,

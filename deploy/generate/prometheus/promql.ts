@@ -1,7 +1,7 @@
 /** PromQL fragments that several rules and dashboards share. */
 import type { AlertName } from '../../../src/problems/alert-names.ts';
 import { listAlertedFindings } from '../../../src/problems/findings.ts';
-import { getGroupingLabels, type RuleSettings } from './settings.ts';
+import type { RuleSettings } from './settings.ts';
 
 /** An aggregate that Prometheus evaluates once for the alerts and dashboards. */
 export interface RecordingRule {
@@ -13,7 +13,7 @@ export interface RecordingRule {
 
 /** Returns the ensemble's labels and any extra labels in parentheses, for `by` and `on`. */
 export function formatLabels(settings: RuleSettings, ...extraLabels: readonly string[]): string {
-  return `(${[...getGroupingLabels(settings), ...extraLabels].join(', ')})`;
+  return `(${[...settings.by, ...extraLabels].join(', ')})`;
 }
 
 /** Wraps `expr` in `max by (…)` over the ensemble's labels and any extra labels. */

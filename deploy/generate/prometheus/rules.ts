@@ -3,7 +3,6 @@ import { wrapWithIndent } from '../../../src/util/text-layout.ts';
 import type { Alert, AlertContext } from './alert.ts';
 import { buildEnsembleAlerts } from './ensemble-alerts.ts';
 import { buildMemberAlerts } from './member-alerts.ts';
-import { buildLegacyRecordingRules } from './member-records.ts';
 import { buildOutageAlerts, PAGING_INTERVAL } from './outage-alerts.ts';
 import { buildProbeAlerts, buildRemovedAlert } from './probe-alerts.ts';
 import type { RecordingRule } from './promql.ts';
@@ -36,7 +35,6 @@ const SLOW_INTERVAL = '2m';
 
 /**
  * Lists the groups. A ruler evaluates each group in order, so a rule sees a later record one evaluation late.
- * Users patch the rules by position, so a new rule must still go to the end of its group.
  * Mimir accepts at most 20 rules in a group by default.
  */
 function listGroups(settings: RuleSettings): readonly Group<RecordingRule | Alert>[] {
@@ -61,14 +59,11 @@ function listGroups(settings: RuleSettings): readonly Group<RecordingRule | Aler
         records.inMaintenance,
         records.quorumLost,
         records.writesFailing,
-        records.activeLeaders,
         records.inQuorumMax,
         records.hasQuorum,
-        records.olderWritesBlocked,
         records.writable,
-        ...buildOutageAlerts(context),
-        records.groupPrimaries,
         records.concurrentWriters,
+        ...buildOutageAlerts(context),
       ],
     },
     {
@@ -87,8 +82,7 @@ function listGroups(settings: RuleSettings): readonly Group<RecordingRule | Aler
     { name: 'quorum-probe.member', rules: buildMemberAlerts(context) },
     { name: 'quorum-probe.probe', rules: buildProbeAlerts(context) },
     { name: 'quorum-probe.removal', interval: SLOW_INTERVAL, rules: [buildRemovedAlert(context)] },
-    { name: 'quorum-probe.deprecated', rules: buildLegacyRecordingRules(settings) },
-  ].filter(({ rules }) => rules.length > 0);
+  ];
 }
 
 /** Builds all alerts. */

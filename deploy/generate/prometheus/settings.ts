@@ -19,9 +19,6 @@ export interface RuleSettings {
 /** The label that names the Kubernetes cluster, unless `--cluster-label` names another. */
 const CLUSTER_LABEL = 'cluster';
 
-/** The name of the `ensemble` label in the first release. */
-export const LEGACY_ENSEMBLE_LABEL = 'statefulset';
-
 /** The settings from which the checked-in files are generated. */
 export const DEFAULT_SETTINGS: RuleSettings = {
   by: [CLUSTER_LABEL, 'namespace', 'ensemble'],
@@ -30,19 +27,6 @@ export const DEFAULT_SETTINGS: RuleSettings = {
   supportsKeepFiringFor: true,
   pageUrl: 'http://{instance}/',
 };
-
-/**
- * Returns the labels that every query groups by. Scrape configurations of the first release set
- * only `statefulset`. Current ones set both `statefulset` and `ensemble` to the same value.
- */
-export function getGroupingLabels({ by }: Pick<RuleSettings, 'by'>): readonly string[] {
-  return supportsLegacyLabel({ by }) ? [...by, LEGACY_ENSEMBLE_LABEL] : by;
-}
-
-/** Returns true if the rules must also support the legacy `statefulset` label. */
-export function supportsLegacyLabel({ by }: Pick<RuleSettings, 'by'>): boolean {
-  return by.at(-1) === 'ensemble';
-}
 
 /** Returns the usage text that is printed after an invalid option. */
 export function formatUsage(script: 'rules' | 'dashboard'): string {

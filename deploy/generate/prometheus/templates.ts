@@ -1,4 +1,4 @@
-import { getGroupingLabels, type RuleSettings } from './settings.ts';
+import type { RuleSettings } from './settings.ts';
 
 /** Go template fragments for alert annotations. */
 export interface AnnotationTemplates {
@@ -30,15 +30,10 @@ interface SeriesList {
 }
 
 /** Builds the template fragments for the configured labels. */
-export function buildAnnotationTemplates(settings: RuleSettings): AnnotationTemplates {
-  const { by } = settings;
+export function buildAnnotationTemplates({ by, job }: RuleSettings): AnnotationTemplates {
   const within = [...by.slice(0, -1), 'pod'];
-  const names = getGroupingLabels(settings)
-    .slice(by.length - 1)
-    .map((label) => `$labels.${label}`);
   // Aggregation removes the label `job`, so the templates contain its configured value.
-  const { job } = settings;
-  const name = `or ${names.join(' ')} "${job}"`;
+  const name = `or $labels.${by.at(-1)} "${job}"`;
   // The ensemble of a pod's second sidecar is named `STATEFULSET/SYSTEM`.
   const diagnose = `diagnose statefulset/{{ ${name} | reReplaceAll "/.*" "" }} -n {{ $labels.namespace }}`;
   return {
@@ -49,7 +44,7 @@ export function buildAnnotationTemplates(settings: RuleSettings): AnnotationTemp
       by.slice(0, -1),
       `or $labels.pod $labels.instance "a pod of job ${job}"`,
     ),
-    listInEnsemble: (list) => buildListTemplate(list, getGroupingLabels(settings)),
+    listInEnsemble: (list) => buildListTemplate(list, by),
     listInPod: (list) => buildListTemplate(list, within),
   };
 }

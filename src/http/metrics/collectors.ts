@@ -93,11 +93,6 @@ export const serverProxyAndPeerQueryMetrics: readonly MetricDefinition[] = [
     connectFailures,
   ),
   defineGauge(
-    'quorum_probe_proxy_connect_failures',
-    'Deprecated: the same as quorum_probe_proxy_connect_failures_total.',
-    connectFailures,
-  ),
-  defineGauge(
     'quorum_probe_peer_probe_up',
     "Whether the peer's sidecar responded to the last request. NaN without --ask peers.",
     defineSeriesPerPeer((peer, { report }) => {

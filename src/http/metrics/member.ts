@@ -147,11 +147,6 @@ export const memberMetrics: readonly MetricDefinition[] = [
     ({ report: { quorum } }) => (quorum.votersAssumed ? null : quorum.size),
   ),
   defineGauge(
-    'quorum_probe_members',
-    'Deprecated: the same as quorum_probe_voters.',
-    ({ report: { quorum } }) => (quorum.votersAssumed ? null : quorum.size),
-  ),
-  defineGauge(
     'quorum_probe_majority',
     'Voters needed for a quorum; NaN if the size of the ensemble is unknown.',
     ({ report: { quorum } }) => (quorum.votersAssumed ? null : quorum.majority),

@@ -46,7 +46,7 @@ clusterCase(
 /** Chart values that enable different sets of objects. */
 const CHARTED: readonly (readonly string[])[] = [
   [],
-  ['scrape.keepList=true', 'networkPolicy.enabled=true', 'rules.labels.release=prometheus'],
+  ['rules.labels.release=prometheus'],
   ['scrape.kind=ConfigMap', 'rules.kind=ConfigMap'],
 ];
 

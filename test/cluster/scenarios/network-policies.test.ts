@@ -29,8 +29,6 @@ import { deployZooKeeper } from '../harness/plain-zookeeper.ts';
 import { runRollout } from '../harness/rollout-fixture.ts';
 
 const REDIS = readFileSync(join(import.meta.dirname, 'sentinel.yaml'), 'utf8');
-const CHART_POLICY =
-  'helm template quorum-probe quorum-probe/deploy/chart --set networkPolicy.enabled=true --show-only templates/networkpolicy.yaml';
 
 function formatPolicy(name: string, spec: string): string {
   return `---\napiVersion: networking.k8s.io/v1\nkind: NetworkPolicy\nmetadata: {name: ${name}}\nspec: {${spec}}\n`;
@@ -45,6 +43,11 @@ const REDIS_POLICY = formatPolicy(
 const LEFTOVER_POLICY = formatPolicy(
   'redis-quorum-probe-peers',
   `${REDIS_PODS}, ingress: [{from: [{${REDIS_PODS}}], ports: [{port: 4888}]}]`,
+);
+/** Users can still have this policy, which the chart created up to release 0.10.0. */
+const CHART_POLICY = formatPolicy(
+  'quorum-probe',
+  'podSelector: {matchLabels: {quorum-probe: observed}}, policyTypes: [Ingress], ingress: [{from: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}, {podSelector: {matchLabels: {quorum-probe: observed}}}], ports: [{port: 4888, protocol: TCP}]}]',
 );
 
 let namespace: string;
@@ -70,9 +73,8 @@ async function deleteOwner(name: string): Promise<void> {
 }
 
 async function applyOnlyChartPolicy(): Promise<void> {
-  await user.run(
-    `kubectl delete networkpolicies --all\n${CHART_POLICY} --namespace ${namespace} | kubectl apply -f -`,
-  );
+  await user.run('kubectl delete networkpolicies --all');
+  await apply(namespace, CHART_POLICY);
 }
 
 /** Runs the test connection for images without a shell, which the servers' images here would not need. */

@@ -13,7 +13,7 @@ import { parseArgs } from 'node:util';
 import { markdown } from '../../bench/table.ts';
 import { deployFolder } from '../render.ts';
 import { listRandomRuns } from './input-series.ts';
-import { isVisibleToOlderSidecars, listLeaderChanges } from './leader-changes.ts';
+import { listLeaderChanges } from './leader-changes.ts';
 import { type Result, readPagingRules, scoreRuns } from './score.ts';
 import { SCRAPE_INTERVALS_SECONDS, STACKS, type Stack } from './stacks.ts';
 
@@ -42,9 +42,7 @@ function summarize(results: readonly Result[]): string {
 }
 
 function scoreStack(name: string, stack: Stack): string[] {
-  const runs = listRandomRuns(
-    histories.filter((history) => !stack.releases || isVisibleToOlderSidecars(history)),
-  );
+  const runs = listRandomRuns(histories);
   const columns = files.map((file) =>
     scoreRuns(readPagingRules(file, ['QuorumTwoLeaders']), stack, runs),
   );

@@ -106,10 +106,10 @@ for (const name of [
   });
 }
 
-test('sidecars without the counter warn only if the scraped leader changes', { skip }, () => {
+test('four changes of the scraped leader warn', { skip }, () => {
   const changes = defineHarmless('four changes of the leader', replacePods(STOPPED, 2, 1, 2, 1));
-  assert.deepEqual(listWarned(STACKS['All sidecars are 0.6.0'], [changes, ...LOOK_ALIKES]), [
-    changes.name,
-    changes.name,
-  ]);
+  assert.deepEqual(
+    listWarned(STACKS['Two of three sidecars are 0.10.0'], [changes, ...LOOK_ALIKES]),
+    [changes.name, changes.name],
+  );
 });

@@ -67,7 +67,7 @@ export function buildInputSeries(
       if (!target) return {};
       const address = stack.fixedTargets === undefined ? target.address : 0;
       const isFailed = !target.samples || (stack.failsEveryFourthScrape && count % 4 === 3);
-      const labels = `job="quorum-probe",namespace="${namespace}",ensemble="db",statefulset="db",pod="db-${index}",instance="${index}.${address}"`;
+      const labels = `job="quorum-probe",namespace="${namespace}",ensemble="db",pod="db-${index}",instance="${index}.${address}"`;
       const samples = isFailed ? { up: 0 } : { up: 1, ...target.samples };
       return mapKeys(samples, (key) => `${key.replace(/^\w+/, `$&{${labels}`)}}`);
     });

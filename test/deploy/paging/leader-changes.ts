@@ -168,11 +168,6 @@ const SPLIT_BRAINS = {
   ),
 } as const satisfies Readonly<Record<string, Scenario>>;
 
-/** Sidecars before 0.7.0 report only leaders, so the rules cannot see the other kinds of split brains. */
-export function isVisibleToOlderSidecars({ kind, isSplitBrain }: LeaderChange): boolean {
-  return !isSplitBrain || kind === 'a second leader';
-}
-
 export function isReturningMaster({ kind }: LeaderChange): boolean {
   return kind in RETURNING_MASTERS;
 }

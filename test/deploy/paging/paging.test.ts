@@ -11,12 +11,7 @@ import { listHistories } from './all-histories.ts';
 import { CRASH_LOOPS, POD_CRASH_LOOPS, UNBROKEN_OUTAGES } from './histories.ts';
 import type { History } from './history.ts';
 import { listRandomRuns, listRuns } from './input-series.ts';
-import {
-  COMPARING_PAGES,
-  isReturningMaster,
-  isVisibleToOlderSidecars,
-  listLeaderChanges,
-} from './leader-changes.ts';
+import { COMPARING_PAGES, isReturningMaster, listLeaderChanges } from './leader-changes.ts';
 import { GROUP_WAIT_SECONDS, type Result, readPagingRules, scoreRuns } from './score.ts';
 import { GROUP_ORDERS, SCRAPE_INTERVALS_SECONDS, STACKS, type Stack } from './stacks.ts';
 
@@ -125,17 +120,10 @@ const EVERY_MINUTE: Stack = { scrapeSeconds: 60, evaluationSeconds: 30 };
 
 for (const [name, stack, repeats] of [
   ['Scrapes every 60 s', EVERY_MINUTE, 6],
-  [
-    'Scrapes every 60 s, of 0.7.0 and 0.6.0',
-    { ...EVERY_MINUTE, releases: ['0.7.0', '0.7.0', '0.6.0'] },
-    2,
-  ],
   ['No staleness markers', STACKS['No staleness markers'], 1],
 ] as const satisfies readonly (readonly [string, Stack, number])[]) {
   test(`a split brain pages, but a change of the writer does not: ${name}`, { skip }, () => {
-    const histories = listLeaderChanges(repeats, Math.ceil(repeats / 3)).filter(
-      (history) => !('releases' in stack) || isVisibleToOlderSidecars(history),
-    );
+    const histories = listLeaderChanges(repeats, Math.ceil(repeats / 3));
     const rules = readPagingRules(RULES_FILE, COMPARING_PAGES);
     assert.deepEqual(listFaults(scoreRuns(rules, stack, listRandomRuns(histories))), []);
   });
@@ -154,18 +142,10 @@ for (const scrapeSeconds of SCRAPE_INTERVALS_SECONDS) {
   });
 }
 
-/** These outages need a gauge that older sidecars lack, so their own rules missed them too. */
-const NEED_CURRENT_SIDECARS = ['three standalone servers', 'two primaries'];
-const NEED_RELEASE_060 = ['a member that is out of the quorum reports blocked writes'];
-
-for (const [stack, excluded] of [
-  ['Two of three sidecars are 0.6.0', NEED_CURRENT_SIDECARS],
-  ['All sidecars are 0.6.0', NEED_CURRENT_SIDECARS],
-  ['All sidecars are 0.5.0', [...NEED_CURRENT_SIDECARS, ...NEED_RELEASE_060]],
-] as const) {
+for (const stack of ['Two of three sidecars are 0.10.0', 'All sidecars are 0.10.0'] as const) {
   test(`unbroken outages and long pauses page, but a rollout does not: ${stack}`, { skip }, () => {
     const histories = [
-      ...UNBROKEN_OUTAGES.filter(({ name }) => !excluded.includes(name)),
+      ...UNBROKEN_OUTAGES,
       ...['zookeeper-repeated-pauses', 'a rollout with three elections'].map(findHistory),
     ];
     assert.deepEqual(listFaults(score(stack, histories)), []);

@@ -6,13 +6,12 @@ import type { Alert, Prometheus } from '../../support/prometheus.ts';
 import { maintainTargetFile } from '../../support/target-file.ts';
 import type { History } from './history.ts';
 import { createRandom } from './random.ts';
-import { type Release, type Samples, simulatePod } from './sidecar-model.ts';
+import { type Samples, simulatePod } from './sidecar-model.ts';
 
-/** How the sidecars of one history differ from current ones that answer each scrape of the job's interval. */
+/** How the sidecars of one history differ from those that answer each scrape of the job's interval. */
 export interface Scraping {
   readonly intervalSeconds?: number;
   readonly failedPercent?: number;
-  readonly release?: Release;
 }
 
 export interface Replay {
@@ -41,7 +40,7 @@ export async function serveHistories(
       namespace: `${namespace}`,
       pod: `db-${index}`,
       scraping,
-      timeline: simulatePod(history, index, scraping.release ?? 'current'),
+      timeline: simulatePod(history, index, 'current'),
     })),
   );
   const podsByPath = new Map(pods.map((each) => [`/${each.namespace}/${each.pod}`, each]));

@@ -7,7 +7,7 @@ import {
 } from '../../../src/quorum/outage-timer.ts';
 import type { History, Member } from './history.ts';
 
-export type Release = 'current' | '0.7.0' | '0.6.0' | '0.5.0';
+export type Release = 'current' | '0.10.0';
 
 /** The keys have the form `metric` or `metric,label="value"`. */
 export type Samples = Readonly<Record<string, number>>;
@@ -72,13 +72,12 @@ function createSidecar(
       quorum_probe_voters: member.isOnlyVoter ? 1 : 3,
       quorum_probe_majority: member.isOnlyVoter ? 1 : 2,
     };
+    if (release === '0.10.0') samples['quorum_probe_members'] = member.isOnlyVoter ? 1 : 3;
     for (const each of roles)
       samples[`quorum_probe_member_role,role="${each}"`] = Number(each === role);
     for (const code of codes)
       samples[`quorum_probe_finding,code="${code}"`] = Number(findings.includes(code));
-    if (release === '0.5.0') return samples;
     samples['quorum_probe_writes_blocked'] = Number(blockedBy !== undefined);
-    if (release === '0.6.0') return samples;
 
     hasHadQuorum ||= inQuorum === true;
     latestReason = blockedBy ?? latestReason;
@@ -92,7 +91,6 @@ function createSidecar(
       const isFailing = isOutage(writesTimer) && reason === latestReason;
       samples[`quorum_probe_writes_failing,reason="${reason}"`] = Number(isFailing);
     }
-    if (release === '0.7.0') return samples;
 
     samples['quorum_probe_primary_group'] = member.primaryGroup ?? 0;
     if (wasInQuorum && inQuorum === false) losses += 1;

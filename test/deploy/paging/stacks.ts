@@ -58,9 +58,8 @@ export const STACKS = {
   },
   'Static targets': { ...DEFAULT, fixedTargets: 'static' },
   'Replaced pods keep their instance': { ...DEFAULT, fixedTargets: 'discovered' },
-  'Two of three sidecars are 0.6.0': { ...DEFAULT, releases: ['current', '0.6.0', '0.6.0'] },
-  'All sidecars are 0.6.0': { ...DEFAULT, releases: ['0.6.0', '0.6.0', '0.6.0'] },
-  'All sidecars are 0.5.0': { ...DEFAULT, releases: ['0.5.0', '0.5.0', '0.5.0'] },
+  'Two of three sidecars are 0.10.0': { ...DEFAULT, releases: ['current', '0.10.0', '0.10.0'] },
+  'All sidecars are 0.10.0': { ...DEFAULT, releases: ['0.10.0', '0.10.0', '0.10.0'] },
 } as const satisfies Readonly<Record<string, Stack>>;
 
 function orderGroups(order: (replicas: Rule[], others: Rule[]) => Rule[]): Stack {

@@ -16,7 +16,6 @@ import { markdown } from '../../bench/table.ts';
 import { defineOutage, delayHistory, LOST } from '../../deploy/paging/history.ts';
 import {
   COMPARING_PAGES,
-  isVisibleToOlderSidecars,
   type LeaderChange,
   listLeaderChanges,
 } from '../../deploy/paging/leader-changes.ts';
@@ -56,7 +55,6 @@ const SCRAPINGS: Readonly<Record<string, Scraping>> = {
   'Every 30 s': { intervalSeconds: 30 },
   'Every 60 s': { intervalSeconds: 60 },
   'Every 30 s, and a quarter fail': { intervalSeconds: 30, failedPercent: 25 },
-  'Every 60 s, sidecars of 0.6.0': { intervalSeconds: 60, release: '0.6.0' },
 };
 
 interface Trial extends LeaderChange {
@@ -128,7 +126,6 @@ function listTrials(scraping: Scraping): Trial[] {
     ...defineOutage(`${kind} ${seed}`, [[420, LOST]]),
   }));
   return [...listLeaderChanges(HARMLESS_REPEATS, SPLIT_BRAIN_REPEATS), ...lostQuorums]
-    .filter((history) => scraping.release === undefined || isVisibleToOlderSidecars(history))
     .map((history) => delayHistory(history, createRandom(history.name).between(0, 59)))
     .map((history) => ({ ...history, scraping }));
 }
@@ -177,9 +174,9 @@ function readOutcomes(trials: readonly Trial[], polls: readonly Poll[], prefix: 
   });
 }
 
-/** The manual names the limit that an election can look like a lost quorum beside failed scrapes or older sidecars. */
+/** The manual names the limit that an election can look like a lost quorum beside failed scrapes. */
 function isFalsePage({ trial: { outage, scraping }, delaysSeconds }: Outcome): boolean {
-  const seesElections = scraping.failedPercent === undefined && scraping.release === undefined;
+  const seesElections = scraping.failedPercent === undefined;
   return [...delaysSeconds].some(
     ([page, seconds]) =>
       (outage === undefined || seconds < 0) && (seesElections || page !== 'QuorumLost'),
