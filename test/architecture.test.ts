@@ -23,10 +23,12 @@ const MAY_IMPORT = new Map<string, readonly string[]>([
   ['report', ['model', 'links', 'quorum']],
   ['agent', ['model', 'sockets', 'links', 'collectors', 'quorum', 'report']],
   ['http', ['model', 'util', 'quorum', 'report']],
-  ['cli/kubernetes', ['model', 'util', 'profiles', 'collectors']],
-  ['cli/logs', ['model', 'util', 'profiles', 'cli/kubernetes']],
+  ['cli/problems', ['model', 'report']],
+  ['cli/profiles', ['model', 'profiles']],
+  ['cli/kubernetes', ['model', 'util', 'profiles', 'collectors', 'cli/profiles']],
+  ['cli/logs', ['model', 'util', 'profiles', 'cli/profiles', 'cli/kubernetes']],
   ['cli/listings', ['model', 'util', 'config', 'sockets', 'links', 'agent']],
-  ['cli/manifests', ['model', 'profiles', 'config', 'report', 'cli/kubernetes']],
+  ['cli/manifests', ['model', 'profiles', 'config', 'report', 'cli/profiles', 'cli/kubernetes']],
   [
     'cli/inspection',
     [
@@ -40,6 +42,8 @@ const MAY_IMPORT = new Map<string, readonly string[]>([
       'quorum',
       'report',
       'agent',
+      'cli/problems',
+      'cli/profiles',
       'cli/kubernetes',
       'cli/logs',
     ],
@@ -54,6 +58,8 @@ const MAY_IMPORT = new Map<string, readonly string[]>([
       'links',
       'collectors',
       'quorum',
+      'cli/problems',
+      'cli/profiles',
       'cli/kubernetes',
       'cli/inspection',
     ],
@@ -71,6 +77,7 @@ const MAY_IMPORT = new Map<string, readonly string[]>([
       'report',
       'agent',
       'http',
+      'cli/problems',
       'cli/listings',
       'cli/manifests',
       'cli/inspection',
@@ -120,6 +127,8 @@ const PURE = new Map<string, readonly string[]>([
   ['links', []],
   ['quorum', []],
   ['report', []],
+  ['cli/problems', []],
+  ['cli/profiles', []],
 ]);
 
 interface Source {
@@ -297,23 +306,39 @@ test('the core uses no files, network, clock or timers', () => {
   }
 });
 
-test('the sidecar loads neither the other commands nor their engines', () => {
+/** Lists the files that the sidecar can load, without following the `import()` of a file in `unused`. */
+function listSidecarFiles(unused: readonly string[] = []): string[] {
   const byPath = new Map(sources.map((source) => [source.path, source]));
-  const loaded = new Set<string>();
-  const visit = (path: string): void => {
-    if (loaded.has(path)) return;
-    loaded.add(path);
-    for (const { from } of byPath.get(path)?.imports ?? []) {
-      visit(from);
+  const loaded = new Set(['commands/process.ts', 'commands/serve/serve.ts']);
+  for (const path of loaded) {
+    for (const { from, kind } of byPath.get(path)?.imports ?? []) {
+      const isOtherCommand = path === 'commands/dispatch.ts' && kind === 'when-needed';
+      const isUnused = kind === 'when-needed' && unused.includes(from);
+      if (kind !== 'type' && !isOtherCommand && !isUnused) loaded.add(from);
     }
-  };
-  visit('commands/serve/serve.ts');
-  assert.ok(loaded.has('sockets/proc.ts'));
+  }
+  assert.ok(loaded.has('sockets/proc.ts') && loaded.has('config/options.ts'));
+  return [...loaded];
+}
+
+test('the sidecar loads neither the other commands nor their engines', () => {
+  const forbidden = /^cli\/|^commands\/(?!serve\/|shared\/|process\.ts|dispatch\.ts)/;
   assert.deepEqual(
-    [...loaded].filter(
-      (path) => path.startsWith('cli/') || /^commands\/(?!serve\/|shared\/)/.test(path),
-    ),
+    listSidecarFiles().filter((path) => forbidden.test(path)),
     [],
+  );
+});
+
+test('the sidecar loads the log signatures only for a request to /runbook', () => {
+  const isAboutLogs = (path: string) => path.startsWith('profiles/logs/');
+  assert.ok(listSidecarFiles().some(isAboutLogs));
+  assert.deepEqual(listSidecarFiles(['profiles/logs/index.ts']).filter(isAboutLogs), []);
+  const loaders = sources.filter(({ imports }) =>
+    imports.some(({ from, kind }) => isAboutLogs(from) && kind === 'when-needed'),
+  );
+  assert.deepEqual(
+    loaders.map(({ path }) => path),
+    ['commands/serve/listeners.ts'],
   );
 });
 

@@ -48,7 +48,7 @@ const MESH: Allowed = {
   because: 'names a service mesh, which has the name of a system',
 };
 
-/** Files and folders (with a `/` at the end) below `src`, besides `profiles/`. */
+/** Files and folders (with a `/` at the end) below `src`, besides `profiles/` and `cli/profiles/`. */
 const ALLOWED = new Map<string, Allowed>([
   ['collectors/zookeeper/', ADAPTER],
   ['model/status-query-schema.ts', PROTOCOLS],
@@ -86,7 +86,7 @@ function allowedIn(path: string, term: string): boolean {
 }
 
 const files = readdirSync(SOURCES, { recursive: true, encoding: 'utf8' }).filter(
-  (path) => /\.(?:ts|js)$/.test(path) && !path.startsWith('profiles/'),
+  (path) => /\.(?:ts|js)$/.test(path) && !/^(?:cli\/)?profiles\//.test(path),
 );
 
 test('only profiles and protocol adapters name a system', () => {

@@ -1,6 +1,7 @@
 import { stringify } from 'yaml';
 import { isTestedAgainstRealServers, type Profile } from '../model/profile.ts';
 import { formatPorts } from '../profiles/index.ts';
+import { addBuiltInLogRules } from '../profiles/logs/index.ts';
 import { COLUMN_GAP, formatTable } from '../util/terminal.ts';
 import { wrapWithIndent } from '../util/text-layout.ts';
 
@@ -38,6 +39,6 @@ export function formatProfileYaml(profile: Profile): string {
   return [
     `# The ${profile.name} profile, in the format of --profile-file.`,
     '# Run "quorum-probe schema profile" for a description of each field.',
-    stringify(profile, { lineWidth: 100, flowCollectionPadding: false }),
+    stringify(addBuiltInLogRules(profile), { lineWidth: 100, flowCollectionPadding: false }),
   ].join('\n');
 }

@@ -1,5 +1,5 @@
 /** Groups the findings of a report for display. */
-import { type FindingCode, findFindingDefinition, hasRole } from './findings.ts';
+import { type FindingCode, findFindingDefinition, hasFindingRole } from './findings.ts';
 import type { Severity } from './severity.ts';
 
 /** The heading of the problems that are probably symptoms of the root cause shown above them. */
@@ -22,7 +22,9 @@ export function groupFindingsByCause<Finding extends ClassifiedFinding>(
   // Prefer the first critical problem, unless it is only a symptom. In that case, take the first
   // problem in the list, because causes are sorted before their symptoms.
   const isExplained =
-    critical === undefined || hasRole(critical.code, 'symptom') || isNotServingExplained(problems);
+    critical === undefined ||
+    hasFindingRole(critical.code, 'symptom') ||
+    isNotServingExplained(problems);
   const first = isExplained ? problems[0] : critical;
   const isLost = critical?.code === 'no-quorum';
   const isSymptom = (finding: Finding): boolean =>
@@ -30,7 +32,7 @@ export function groupFindingsByCause<Finding extends ClassifiedFinding>(
     critical !== undefined &&
     // A closed client port is also a symptom of a lost quorum, because some servers open that port
     // only while they are in a quorum.
-    (hasRole(finding.code, 'symptom') || (isLost && finding.code === 'client-port-closed'));
+    (hasFindingRole(finding.code, 'symptom') || (isLost && finding.code === 'client-port-closed'));
   return {
     first: first ?? null,
     following: problems.filter(isSymptom),

@@ -5,7 +5,7 @@
 
 import type { FindingCode } from './findings.ts';
 import { fillInRemedy, type RemedyValues } from './remedy.ts';
-import { addRequirement, createStep, type StepAction, type Steps } from './steps.ts';
+import { addRequirement, createStep, type Steps } from './steps.ts';
 
 /** A finding has no entry if it shares the remedy of another one, or if its remedy always depends on the evidence. */
 export const FINDING_REMEDIES = {
@@ -190,15 +190,3 @@ export const FINDING_STEPS = {
     createStep('note', '`quorum-probe rollout --restart` does that.', { requires: ['quorum'] }),
   ],
 } satisfies Partial<Record<FindingCode, Steps>>;
-
-/** The findings whose remedy is one step that is a backup, a restart, or a change that a restart must follow. */
-export const ACTION_BY_FINDING: Readonly<Record<string, StepAction>> = {
-  'multiple-writers': 'back-up',
-  'accepts-writes-alone': 'back-up',
-  'loopback-only-listener': 'change-setting',
-  'listener-address-mismatch': 'change-setting',
-  'duplicate-leader': 'restart',
-  'split-brain-risk': 'restart',
-  'marked-down': 'restart',
-  'accept-queue-backlog': 'restart',
-} satisfies Partial<Record<FindingCode, StepAction>>;

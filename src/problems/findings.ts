@@ -1,6 +1,5 @@
-/** Defines every finding. `causes.ts` defines the causes of `diagnose`, and the profiles define the log signatures. */
+/** Defines every finding. `cli/problems/causes.ts` defines the causes of `diagnose`, and the profiles define the log signatures. */
 import type { AlertName } from './alert-names.ts';
-import { CAUSE_CODES } from './causes.ts';
 import type { ProblemDefinition, ProblemRole, ProblemTrait } from './problem.ts';
 import type { Severity } from './severity.ts';
 import { WRITES_CONTINUE, type WriteEffect } from './write-effects.ts';
@@ -728,30 +727,16 @@ export const FINDING_CODES = [
 
 export type FindingCode = (typeof FINDING_CODES)[number]['code'];
 
-/** The definitions by the chapter of RUNBOOK.md that contains their sections. */
-export const PROBLEMS_BY_RUNBOOK_CHAPTER = { Findings: FINDING_CODES, Causes: CAUSE_CODES };
-
-const PROBLEMS: ReadonlyMap<string, ProblemDefinition> = new Map(
-  Object.values(PROBLEMS_BY_RUNBOOK_CHAPTER)
-    .flat()
-    .map((problem) => [problem.code, problem]),
-);
-
-/** A code that is not in the table comes from a log signature or a newer sidecar, and counts as a cause. */
-export function getProblemDefinition(code: string): ProblemDefinition {
-  return PROBLEMS.get(code) ?? { code, severity: 'critical', role: 'cause' };
+export function hasFindingRole(code: string, role: ProblemRole): boolean {
+  return findFindingDefinition(code)?.role === role;
 }
 
-export function hasRole(code: string, ...roles: readonly ProblemRole[]): boolean {
-  return roles.includes(getProblemDefinition(code).role);
-}
-
-export function hasTrait(code: string, trait: ProblemTrait): boolean {
-  return getProblemDefinition(code).traits?.includes(trait) ?? false;
+export function hasFindingTrait(code: string, trait: ProblemTrait): boolean {
+  return findFindingDefinition(code)?.traits?.includes(trait) ?? false;
 }
 
 export function listFindingCodes(trait: ProblemTrait): FindingCode[] {
-  return FINDING_CODES.map(({ code }) => code).filter((code) => hasTrait(code, trait));
+  return FINDING_CODES.map(({ code }) => code).filter((code) => hasFindingTrait(code, trait));
 }
 
 const FINDINGS: ReadonlyMap<string, FindingDefinition> = new Map(

@@ -1,12 +1,6 @@
 import type { Profile } from '../model/profile.ts';
-import { CASSANDRA_LOG_RULES } from './logs/cassandra.ts';
 import { GUIDES } from './recovery-guides.ts';
-import {
-  DEFAULT_TROUBLESHOOTING_HINTS,
-  type DetectionRules,
-  definePort,
-  HOST_PATTERN,
-} from './system.ts';
+import { DEFAULT_TROUBLESHOOTING_HINTS, definePort } from './system.ts';
 
 /**
  * A Cassandra node opens three one-way connections to each peer at start-up, for urgent, small and
@@ -43,27 +37,8 @@ export const cassandra: Profile = {
   },
   ownWord: null,
   status: { protocol: 'cassandra', port: 'client' },
-  logs: CASSANDRA_LOG_RULES,
   ready:
     'the storage and native transport ports are open, and at least one peer responds if the node has any',
   rolloutCheckedAgainst: '5.0',
   checkedAgainst: 'real servers, 5.0.6 from Maven Central',
-};
-
-export const cassandraDetectionRules: DetectionRules = {
-  listening: [['client', 'storage']],
-  containers: [
-    { image: /^cassandra$|^cass-management-api$/ },
-    { text: /^(?:\S*\/)?cassandra$/m },
-    { ports: [7000, 9042] },
-    { ports: [7001, 9042] },
-  ],
-  ports: {
-    client: { name: /cql|native/, key: /(?:native\.transport\.port(?:\.ssl)?|cql\.port\.number)$/ },
-    storage: {
-      name: /intra|storage|gossip|^(?:tls|inter-node)$/,
-      key: /(?:^|\.)(?:ssl\.)?storage\.port$|^cassandra\.transport\.port\.number$/,
-    },
-  },
-  seeds: { key: /(?:^|\.)seeds$/, entry: HOST_PATTERN },
 };

@@ -1,12 +1,6 @@
 import type { Profile } from '../model/profile.ts';
-import { CLICKHOUSE_KEEPER_LOG_RULES } from './logs/clickhouse-keeper.ts';
 import { GUIDES } from './recovery-guides.ts';
-import {
-  DEFAULT_TROUBLESHOOTING_HINTS,
-  type DetectionRules,
-  definePort,
-  HOST_PATTERN,
-} from './system.ts';
+import { DEFAULT_TROUBLESHOOTING_HINTS, definePort } from './system.ts';
 
 /**
  * ClickHouse Keeper uses NuRaft (`raft_configuration` in `programs/keeper/keeper_config.xml`). The
@@ -39,35 +33,9 @@ export const clickhouseKeeper: Profile = {
     withoutQuorum:
       'Keeper has no leader: it serves no client, and replicated tables of ClickHouse turn read-only.',
   },
-  logs: CLICKHOUSE_KEEPER_LOG_RULES,
   ownWord: null,
   status: { protocol: 'clickhouse-keeper', port: 'client' },
   ready:
     'the server is the leader and is connected to a majority, or has a working connection to the leader',
   checkedAgainst: null,
-};
-
-export const clickhouseKeeperDetectionRules: DetectionRules = {
-  listening: [['client', 'raft']],
-  containers: [
-    { image: /^clickhouse-keeper$/ },
-    { text: /\bclickhouse-keeper\b/ },
-    { image: /^clickhouse/, text: /^keeper$/m },
-    { ports: [9181, 9234] },
-  ],
-  distributions: [
-    {
-      name: "Altinity's operator",
-      ports: { client: [2181], raft: [9444] },
-      detectedBy: [[2181, 9444]],
-    },
-  ],
-  ports: {
-    client: {
-      name: /^(?:client|keeper|zk|zookeeper|tcp)/,
-      key: /keeper\.server\.tcp\.port(?:\.secure)?$/,
-    },
-    raft: { name: /raft|quorum/, key: /raft\.configuration\.server\.port$/ },
-  },
-  voters: { key: /raft\.configuration\.server\.hostname$/, entry: HOST_PATTERN },
 };

@@ -1,11 +1,6 @@
 import type { Profile } from '../model/profile.ts';
 import { GUIDES } from './recovery-guides.ts';
-import {
-  DEFAULT_TROUBLESHOOTING_HINTS,
-  type DetectionRules,
-  definePort,
-  HOST_PATTERN,
-} from './system.ts';
+import { DEFAULT_TROUBLESHOOTING_HINTS, definePort } from './system.ts';
 
 /**
  * Consul servers run hashicorp/raft on the server port. The leader dials each follower for
@@ -70,26 +65,4 @@ export const consul: Profile = {
   ready:
     'the server is the leader and is connected to a majority, or has a working connection to the leader',
   checkedAgainst: 'real servers, 1.7.3 from conda-forge',
-};
-
-export const consulDetectionRules: DetectionRules = {
-  listening: [['server']],
-  containers: [
-    {
-      image: /^consul(?:-enterprise)?$/,
-      text: /^-?-server(?:=true)?$|\bconsul agent\b[\s\S]*\s-server\b|^server=true$|^CONSUL_AGENT_MODE=server$|^CONSUL_BOOTSTRAP_EXPECT=|\bbootstrap_expect\b/m,
-    },
-    // Port 8300 distinguishes a Consul server from a client agent, which uses the same image.
-    { image: /^consul(?:-enterprise)?$/, ports: [8300] },
-  ],
-  ports: {
-    client: { name: /^https?$/, key: /^(?:ports\.https?|(?:consul\.)?https?\.port(?:\.number)?)$/ },
-    // Bitnami's image calls the server port the RPC port.
-    server: {
-      name: /^server(?:-rpc)?$/,
-      key: /^(?:ports\.server|server\.port|consul\.rpc\.port\.number)$/,
-    },
-  },
-  seeds: { key: /(?:^|\.)(?:retry\.join|start\.join)$/, entry: HOST_PATTERN },
-  count: /^(?:consul\.)?bootstrap\.expect$/,
 };

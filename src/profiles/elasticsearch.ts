@@ -1,13 +1,7 @@
 import type { HttpStatusQuery, Profile } from '../model/profile.ts';
-import { createSearchLogRules } from './logs/elasticsearch.ts';
 import { formatOutageRemedies } from './outage-remedies.ts';
 import { GUIDES } from './recovery-guides.ts';
-import {
-  DEFAULT_TROUBLESHOOTING_HINTS,
-  type DetectionRules,
-  definePort,
-  HOST_PATTERN,
-} from './system.ts';
+import { DEFAULT_TROUBLESHOOTING_HINTS, definePort } from './system.ts';
 
 /**
  * Elasticsearch 9.2 and later always read the local cluster state, and log a deprecation for the
@@ -242,36 +236,8 @@ export const elasticsearch: Profile = {
       address: 'transport_address',
     },
   },
-  logs: createSearchLogRules(GUIDES.elasticsearchNodeTool),
   ready:
     'the node is connected in both directions to a majority of the master-eligible nodes, and its HTTP port is open',
   rolloutCheckedAgainst: '9.5',
   checkedAgainst: 'real servers, 8.19.21 and 9.5.3 from Maven Central',
-};
-
-export const elasticsearchDetectionRules: DetectionRules = {
-  listening: [['http', 'transport']],
-  containers: [{ image: /^elasticsearch(?:-oss)?$/ }, { ports: [9200, 9300] }],
-  ports: {
-    http: {
-      name: /^(?:https?|es-http|rest(?:-api)?|api|client|db)$/,
-      key: /(?:^|\.)http\.port(?:\.number)?$/,
-    },
-    transport: {
-      name: /transport|inter-?node|^(?:tcp|cluster|discovery|node)$/,
-      key: /(?:^|\.)transport\.(?:tcp\.)?port(?:\.number)?$/,
-    },
-  },
-  ownerKind: /^Elasticsearch$/,
-  seeds: {
-    key: /cluster\.initial\.(?:master|cluster\.manager)\.nodes$|cluster\.master\.hosts$|discovery\.seed\.hosts$|unicast\.hosts$/,
-    entry: HOST_PATTERN,
-  },
-  noVote: [
-    {
-      key: /(?:^|\.)node\.roles$|search\.node\.type$/,
-      value: /^(?!.*(?:master|cluster_manager|voting_only))/s,
-    },
-    { key: /(?:^|[./])node\.master$/, value: /^false$/i },
-  ],
 };

@@ -1,13 +1,7 @@
 import type { Profile } from '../model/profile.ts';
-import { ETCD_LOG_RULES } from './logs/etcd.ts';
 import { formatOutageRemedies } from './outage-remedies.ts';
 import { GUIDES } from './recovery-guides.ts';
-import {
-  DEFAULT_TROUBLESHOOTING_HINTS,
-  type DetectionRules,
-  definePort,
-  HOST_PATTERN,
-} from './system.ts';
+import { DEFAULT_TROUBLESHOOTING_HINTS, definePort } from './system.ts';
 
 const NOSPACE_WARNING =
   'the database has reached its quota (alarm NOSPACE), so the server rejects writes';
@@ -111,23 +105,8 @@ export const etcd: Profile = {
       nonVoterWhen: { isLearner: 'true' },
     },
   },
-  logs: ETCD_LOG_RULES,
   ready:
     'the member is connected in both directions to a majority of the voters, and its client port is open',
   rolloutCheckedAgainst: '3.4',
   checkedAgainst: "real servers, Debian's 3.4 and 3.7.3 from its Go module",
-};
-
-export const etcdDetectionRules: DetectionRules = {
-  listening: [['client', 'peer']],
-  containers: [
-    { image: /^etcd$/ },
-    { text: /^(?:exec )?(?:\S*\/)?etcd$|\bexec (?:\S*\/)?etcd\b/m },
-    { ports: [2379, 2380] },
-  ],
-  ports: {
-    client: { name: /client/, key: /(?:^|\.)listen\.client\.urls$/ },
-    peer: { name: /peer|^server/, key: /(?:^|\.)listen\.peer\.urls$/ },
-  },
-  voters: { key: /(?:^|\.)initial\.cluster$/, entry: `https?://${HOST_PATTERN}:(?<peer>\\d+)` },
 };

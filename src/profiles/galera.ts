@@ -1,11 +1,6 @@
 import type { Profile } from '../model/profile.ts';
 import { GUIDES } from './recovery-guides.ts';
-import {
-  DEFAULT_TROUBLESHOOTING_HINTS,
-  type DetectionRules,
-  definePort,
-  HOST_PATTERN,
-} from './system.ts';
+import { DEFAULT_TROUBLESHOOTING_HINTS, definePort } from './system.ts';
 
 /**
  * Every two Galera nodes share one connection on the group port (`gcomm/src/gmcast.cpp`), on which
@@ -43,29 +38,4 @@ export const galera: Profile = {
   ready:
     'the node is connected to a majority of the nodes on the group communication port, and its SQL port is open',
   checkedAgainst: "real servers, Debian's 26.4 with MariaDB 10.11",
-};
-
-export const galeraDetectionRules: DetectionRules = {
-  listening: [['client', 'group']],
-  containers: [
-    { image: /^(?:mariadb-galera|percona-xtradb-cluster)$/ },
-    { image: /mariadb|mysql|percona/, text: /\bwsrep[_-]cluster[_-]address\b/m },
-    { text: /\bwsrep[_-]cluster[_-]address\b|^MARIADB_GALERA_/m },
-    { ports: [3306, 4567] },
-  ],
-  ports: {
-    client: {
-      name: /mysql|mariadb|^(?:client|db|sql)$/,
-      key: /^(?:mariadb|mysql|mysqld|server)\.port(?:\.number)?$/,
-    },
-    group: {
-      name: /^(?!.*(?:[is]st$|state|incremental)).*(?:galera|wsrep|group|cluster|replication)/,
-      key: /gmcast\.listen\.addr$/,
-    },
-    'state-transfer': { name: /(?:^|-)[is]st$|state|incremental/, key: /ist\.recv\.addr$/ },
-  },
-  seeds: {
-    key: /wsrep\.cluster\.address$|^(?:\w+\.)*cluster\.address$/,
-    entry: `(?<=[/,])${HOST_PATTERN}`,
-  },
 };

@@ -1,5 +1,5 @@
 import type { Profile } from '../model/profile.ts';
-import { DEFAULT_TROUBLESHOOTING_HINTS, type DetectionRules, definePort } from './system.ts';
+import { DEFAULT_TROUBLESHOOTING_HINTS, definePort } from './system.ts';
 
 /**
  * Hazelcast members send each other a heartbeat every 5 s and remove a member after 60 s of silence
@@ -33,13 +33,4 @@ export const hazelcast: Profile = {
   ownWord: null,
   ready: 'the member port is open, and at least one peer responds if the member has any',
   checkedAgainst: 'real servers, 5.7.0 from Maven Central',
-};
-
-export const hazelcastDetectionRules: DetectionRules = {
-  listening: [['member']],
-  containers: [
-    { image: /^hazelcast(?:-enterprise)?$/ },
-    { text: /\bHazelcastMemberStarter\b|^HZ_CLUSTERNAME=|\bhz start\b/m },
-  ],
-  ports: { member: { name: /hazelcast/, key: /network\.port(?:\.port)?$/ } },
 };

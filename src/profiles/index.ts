@@ -1,57 +1,48 @@
 import { listConfigurablePorts, OBSERVER_RELAY_PORT_ROLE, type Profile } from '../model/profile.ts';
-import { cassandra, cassandraDetectionRules } from './cassandra.ts';
-import { clickhouseKeeper, clickhouseKeeperDetectionRules } from './clickhouse-keeper.ts';
-import { consul, consulDetectionRules } from './consul.ts';
-import { elasticsearch, elasticsearchDetectionRules } from './elasticsearch.ts';
-import { etcd, etcdDetectionRules } from './etcd.ts';
-import { galera, galeraDetectionRules } from './galera.ts';
-import { hazelcast, hazelcastDetectionRules } from './hazelcast.ts';
-import { kafkaKraft, kafkaKraftDetectionRules } from './kafka-kraft.ts';
-import { nats, natsDetectionRules } from './nats.ts';
-import { nifi, nifiDetectionRules } from './nifi.ts';
-import { opensearch, opensearchDetectionRules } from './opensearch.ts';
-import { rabbitmq, rabbitmqDetectionRules } from './rabbitmq.ts';
-import { redisCluster, redisClusterDetectionRules } from './redis-cluster.ts';
-import { redisSentinel, redisSentinelDetectionRules } from './redis-sentinel.ts';
-import type { DetectionRules } from './system.ts';
-import { vault, vaultDetectionRules } from './vault.ts';
-import { zookeeper, zookeeperDetectionRules } from './zookeeper.ts';
+import { cassandra } from './cassandra.ts';
+import { clickhouseKeeper } from './clickhouse-keeper.ts';
+import { consul } from './consul.ts';
+import { elasticsearch } from './elasticsearch.ts';
+import { etcd } from './etcd.ts';
+import { galera } from './galera.ts';
+import { hazelcast } from './hazelcast.ts';
+import { kafkaKraft } from './kafka-kraft.ts';
+import { nats } from './nats.ts';
+import { nifi } from './nifi.ts';
+import { opensearch } from './opensearch.ts';
+import { rabbitmq } from './rabbitmq.ts';
+import { redisCluster } from './redis-cluster.ts';
+import { redisSentinel } from './redis-sentinel.ts';
+import { vault } from './vault.ts';
+import { zookeeper } from './zookeeper.ts';
 
 export const DEFAULT_PROFILE = zookeeper.name;
 
-const SYSTEMS: readonly (readonly [Profile, DetectionRules])[] = [
-  [zookeeper, zookeeperDetectionRules],
-  [cassandra, cassandraDetectionRules],
-  [clickhouseKeeper, clickhouseKeeperDetectionRules],
-  [consul, consulDetectionRules],
-  [elasticsearch, elasticsearchDetectionRules],
-  [etcd, etcdDetectionRules],
-  [galera, galeraDetectionRules],
-  [hazelcast, hazelcastDetectionRules],
-  [kafkaKraft, kafkaKraftDetectionRules],
-  [nats, natsDetectionRules],
-  [nifi, nifiDetectionRules],
-  [opensearch, opensearchDetectionRules],
-  [rabbitmq, rabbitmqDetectionRules],
-  [redisCluster, redisClusterDetectionRules],
-  [redisSentinel, redisSentinelDetectionRules],
-  [vault, vaultDetectionRules],
+const SYSTEMS: readonly Profile[] = [
+  zookeeper,
+  cassandra,
+  clickhouseKeeper,
+  consul,
+  elasticsearch,
+  etcd,
+  galera,
+  hazelcast,
+  kafkaKraft,
+  nats,
+  nifi,
+  opensearch,
+  rabbitmq,
+  redisCluster,
+  redisSentinel,
+  vault,
 ];
 
 /**
  * The built-in profiles by name. A profile describes the ports and the quorum rule of one clustered
- * system.
+ * system. These profiles lack their `logs`, which `logs/index.ts` adds.
  */
 export const PROFILES: ReadonlyMap<string, Profile> = new Map(
-  SYSTEMS.map(([profile]) => [profile.name, profile]),
-);
-
-/**
- * The rules that recognize each clustered system from its containers and ports, keyed by a name
- * such as `etcd`.
- */
-export const DETECTION_RULES: ReadonlyMap<string, DetectionRules> = new Map(
-  SYSTEMS.map(([{ name }, rules]) => [name, rules]),
+  SYSTEMS.map((profile) => [profile.name, profile]),
 );
 
 /**

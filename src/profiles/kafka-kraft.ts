@@ -1,12 +1,6 @@
 import type { Profile } from '../model/profile.ts';
-import { KAFKA_LOG_RULES } from './logs/kafka.ts';
 import { GUIDES } from './recovery-guides.ts';
-import {
-  DEFAULT_TROUBLESHOOTING_HINTS,
-  type DetectionRules,
-  definePort,
-  HOST_PATTERN,
-} from './system.ts';
+import { DEFAULT_TROUBLESHOOTING_HINTS, definePort } from './system.ts';
 
 /**
  * In KRaft mode every controller listens, and followers and brokers fetch from the active
@@ -43,64 +37,7 @@ export const kafkaKraft: Profile = {
   },
   ownWord: null,
   status: { protocol: 'kafka', port: 'controller' },
-  logs: KAFKA_LOG_RULES,
   ready:
     'the node is the active controller and is connected to a majority of the controllers, or has a working connection to the active controller',
   checkedAgainst: 'real servers, 4.4.0 from Maven Central',
-};
-
-export const kafkaKraftDetectionRules: DetectionRules = {
-  // Kafka is not detected from its default ports, because Alertmanager and the TLS listeners of
-  // older brokers also use the controller port, 9093.
-  listening: [],
-  containers: [
-    {
-      image: /kafka/,
-      text: /^KAFKA_(?:CFG_)?PROCESS_ROLES=.*controller|^KAFKA_(?:KRAFT_)?CONTROLLER_|process\.roles=\S*controller|\bkafka_run\.sh\b/m,
-    },
-    { text: /^KAFKA_(?:CFG_)?PROCESS_ROLES=.*controller/m },
-    {
-      image: /^(?:cp-)?kafka$/,
-      ports: [9093],
-      text: /^KAFKA_KRAFT_|^CLUSTER_ID=|controller\.quorum\./m,
-    },
-  ],
-  distributions: [
-    {
-      name: 'Strimzi',
-      ports: { client: [9092, 9093, 9094], controller: [9090] },
-      // Port 9090 alone does not identify Strimzi, because Prometheus uses it too. Detection
-      // therefore also requires Strimzi's replication port (9091) or agent port (8443).
-      detectedBy: [
-        [9090, 9091],
-        [9090, 8443],
-      ],
-    },
-    {
-      name: 'Confluent for Kubernetes',
-      ports: { client: [9092, 9071], controller: [9074] },
-      detectedBy: [[9074]],
-    },
-    {
-      name: "Confluent's example configurations",
-      ports: { client: [9092, 29092], controller: [29093] },
-      detectedBy: [[29093]],
-    },
-  ],
-  ports: {
-    client: { name: /^(?:client|kafka|broker|plain(?:text)?|tls|external)/ },
-    controller: { name: /controller|ctrlplane/ },
-  },
-  listeners: {
-    key: /^(?:kafka\.)?(?:cfg\.)?listeners$/,
-    named: { role: 'controller', key: /controller\.listener\.names$/, defaultName: 'CONTROLLER' },
-    defaultRole: 'client',
-    internalKey: /inter\.broker\.listener\.name$/,
-  },
-  voters: { key: /controller\.quorum\.voters$/, entry: `\\d+@${HOST_PATTERN}:(?<controller>\\d+)` },
-  seeds: {
-    key: /controller\.quorum\.bootstrap\.servers$/,
-    entry: String.raw`(?<=^|[\s,])${HOST_PATTERN}:(?<controller>\d+)`,
-  },
-  noVote: [{ key: /process\.roles$/, value: /^(?!.*controller).*broker/s }],
 };

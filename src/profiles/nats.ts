@@ -1,11 +1,6 @@
 import type { Profile } from '../model/profile.ts';
 import { GUIDES } from './recovery-guides.ts';
-import {
-  DEFAULT_TROUBLESHOOTING_HINTS,
-  type DetectionRules,
-  definePort,
-  HOST_PATTERN,
-} from './system.ts';
+import { DEFAULT_TROUBLESHOOTING_HINTS, definePort } from './system.ts';
 
 /**
  * Every two NATS servers share four route connections, all dialed by one side: a pool of three and
@@ -65,15 +60,4 @@ export const nats: Profile = {
   ready:
     'the server is connected to a majority of the servers on the route port, and its client port is open',
   checkedAgainst: 'real servers, 2.15.1 built from its Go module',
-};
-
-export const natsDetectionRules: DetectionRules = {
-  listening: [['client', 'route']],
-  containers: [{ image: /^nats(?:-server)?$/ }, { ports: [4222, 6222] }],
-  ports: {
-    client: { name: /^(?:nats|client)$/, key: /^(?:port|p|listen)$/ },
-    route: { name: /cluster|route/, key: /^cluster(?:\.(?:port|listen))?$/ },
-  },
-  seeds: { key: /^(?:cluster\.)?routes$/, entry: `//(?:[^@/]*@)?${HOST_PATTERN}` },
-  noVote: [{ key: /^leaf(?:node)?s?\.remotes/, value: /^/, unless: /^cluster(?:\.|$)/ }],
 };

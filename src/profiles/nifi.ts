@@ -1,6 +1,5 @@
 import type { Profile } from '../model/profile.ts';
-import { NIFI_LOG_RULES } from './logs/nifi.ts';
-import { DEFAULT_TROUBLESHOOTING_HINTS, type DetectionRules, definePort } from './system.ts';
+import { DEFAULT_TROUBLESHOOTING_HINTS, definePort } from './system.ts';
 
 /**
  * Healthy NiFi nodes have no permanent connections. Every 5 s, a node looks up the cluster
@@ -70,32 +69,7 @@ export const nifi: Profile = {
       },
     ],
   },
-  logs: NIFI_LOG_RULES,
   ready: 'the web and cluster protocol ports are open',
   checkedAgainst:
     "NiFi's own framework, 1.28.1 from Maven Central; a stand-in for its web application",
-};
-
-export const nifiDetectionRules: DetectionRules = {
-  listening: [['client', 'cluster']],
-  containers: [
-    { image: /^(?:apache-)?nifi$/ },
-    // Custom builds often keep `nifi` in the image's name, but so do NiFi Registry, the toolkit and
-    // exporters. Only a node has cluster settings.
-    { image: /nifi/, text: /^nifi[._]cluster[._](?:is[._]node|node[._]protocol[._]port)=/im },
-    { text: /\bnifi\.sh\b/ },
-  ],
-  ports: {
-    client: { name: /^https?$|^web/, key: /nifi\.web\.https?\.port$/ },
-    cluster: { name: /cluster|protocol/, key: /cluster\.node\.protocol\.port$/ },
-    'load-balance': { name: /load-?bal/, key: /load\.balance\.port$/ },
-  },
-  noQuorum: {
-    setting: /^nifi\.cluster\.is\.node\.false$/i,
-    // Any other mention may be a variable or a script that turns clustering on at startup.
-    unless: /cluster[._]is[._]node(?!\W+false\b)/i,
-    reason:
-      'NiFi is not a cluster node (nifi.cluster.is.node is false), so the sidecar never reports it as ready',
-    gateRemedy: 'set nifi.cluster.is.node to true, or omit --gate',
-  },
 };

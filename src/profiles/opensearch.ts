@@ -1,8 +1,6 @@
 import type { Profile } from '../model/profile.ts';
-import { elasticsearch, elasticsearchDetectionRules } from './elasticsearch.ts';
-import { createSearchLogRules } from './logs/elasticsearch.ts';
+import { elasticsearch } from './elasticsearch.ts';
 import { GUIDES } from './recovery-guides.ts';
-import type { DetectionRules } from './system.ts';
 
 /**
  * OpenSearch has the transport and coordination of Elasticsearch 7.10 (`ConnectionProfile`,
@@ -23,21 +21,8 @@ export const opensearch: Profile = {
     withoutQuorum:
       'OpenSearch has no elected cluster manager: it refuses writes and changes to indices.',
   },
-  logs: createSearchLogRules(GUIDES.opensearchRestore),
   ready:
     'the node is connected in both directions to a majority of the cluster-manager-eligible nodes, and its HTTP port is open',
   rolloutCheckedAgainst: null,
   checkedAgainst: 'real servers, 2.19.6 and 3.4.0 from Maven Central',
-};
-
-export const opensearchDetectionRules: DetectionRules = {
-  ...elasticsearchDetectionRules,
-  // Port 9600 distinguishes OpenSearch from Elasticsearch, because only OpenSearch has the
-  // Performance Analyzer that listens on it.
-  listening: [
-    ['http', 'transport'],
-    ['http', 'transport', 9600],
-  ],
-  ownerKind: /^OpenSearchCluster$/,
-  containers: [{ image: /^opensearch$/ }],
 };

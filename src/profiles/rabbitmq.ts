@@ -1,12 +1,6 @@
 import type { Profile } from '../model/profile.ts';
-import { RABBITMQ_LOG_RULES } from './logs/rabbitmq.ts';
 import { GUIDES } from './recovery-guides.ts';
-import {
-  DEFAULT_TROUBLESHOOTING_HINTS,
-  type DetectionRules,
-  definePort,
-  HOST_PATTERN,
-} from './system.ts';
+import { DEFAULT_TROUBLESHOOTING_HINTS, definePort } from './system.ts';
 
 /**
  * Each pair of RabbitMQ nodes shares one Erlang distribution connection, on the AMQP port plus 20000.
@@ -43,27 +37,7 @@ export const rabbitmq: Profile = {
       'The rollout does not wait for the replicas of queues and streams, which have their own quorums. Replace one pod at a time with --only POD, and run rabbitmq-queues check_if_node_is_quorum_critical in that pod first.',
   },
   ownWord: null,
-  logs: RABBITMQ_LOG_RULES,
   ready:
     'the node is connected to a majority of the nodes on the inter-node port, and its AMQP port is open',
   checkedAgainst: "real servers, Debian's 3.10, `net_ticktime` 8",
-};
-
-export const rabbitmqDetectionRules: DetectionRules = {
-  listening: [['distribution']],
-  containers: [{ image: /^rabbitmq$/ }, { text: /\brabbitmq-server\b/ }, { ports: [4369, 25672] }],
-  ports: {
-    client: {
-      name: /amqp/,
-      key: /^listeners\.(?:tcp|ssl)\.\w+$|^rabbitmq\.node\.port(?:\.number)?$/,
-    },
-    distribution: {
-      name: /^dist|cluster|inter-?node/,
-      key: /^rabbitmq\.dist\.port$/,
-      offset: [/^rabbitmq\.node\.port$/, 20_000],
-    },
-    epmd: { name: /epmd|discovery/, key: /^erl\.epmd\.port$/ },
-  },
-  voters: { key: /classic\.config\.nodes\.\d+$/, entry: `@${HOST_PATTERN}` },
-  count: /target\.cluster\.size\.hint$/,
 };

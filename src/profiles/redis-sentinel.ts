@@ -1,12 +1,7 @@
 import type { Profile } from '../model/profile.ts';
-import { REDIS_LOG_RULES } from './logs/redis.ts';
 import { GUIDES } from './recovery-guides.ts';
-import {
-  ACCEPT_NEW_PASSWORD,
-  ACCEPT_WRITES_AGAIN,
-  REDIS_SERVER_CONTAINERS,
-} from './redis-cluster.ts';
-import { DEFAULT_TROUBLESHOOTING_HINTS, type DetectionRules, definePort } from './system.ts';
+import { ACCEPT_NEW_PASSWORD, ACCEPT_WRITES_AGAIN } from './redis-cluster.ts';
+import { DEFAULT_TROUBLESHOOTING_HINTS, definePort } from './system.ts';
 
 /**
  * A sentinel keeps one command connection to every other sentinel and pings it each second
@@ -51,33 +46,7 @@ export const redisSentinel: Profile = {
   },
   ownWord: null,
   status: { protocol: 'redis-sentinel', port: 'sentinel' },
-  logs: REDIS_LOG_RULES,
   ready: 'the sentinel is connected in both directions to a majority of all sentinels',
   rolloutCheckedAgainst: '7.0',
   checkedAgainst: "real servers, Debian's 7.0; Valkey 9.1.0 from conda-forge",
-};
-
-/**
- * The pause of a handover blocks the sentinels' pings. If they time out before the promotion, a second failover can
- * promote another replica, whose writes are then lost. This time covers the replica's catch-up and a usual promotion.
- */
-export const MIN_DOWN_AFTER_MS = 5_000;
-
-export const redisSentinelDetectionRules: DetectionRules = {
-  listening: [['sentinel']],
-  containers: [
-    { image: /^(?:redis|valkey)-sentinel$/ },
-    { text: /\b(?:redis|valkey)-sentinel\b|(?:^|\s)--sentinel\b|\bsentinel\.conf\b/m },
-    { image: /^(?:redis|valkey)$/, text: /^(?:SERVER|SETUP)_MODE=sentinel$/m },
-    { ports: [26379] },
-  ],
-  failoverTimeout: {
-    name: 'down-after-milliseconds',
-    text: /down[-_]after[-_]milliseconds(?:=|\s+\S+\s+)["']?(\d+)/i,
-    minMs: MIN_DOWN_AFTER_MS,
-  },
-  ports: {
-    sentinel: { name: /sentinel/, key: /sentinel\.port(?:\.number)?$/ },
-    redis: { name: /^(?:redis|valkey)$/, neighbor: REDIS_SERVER_CONTAINERS },
-  },
 };

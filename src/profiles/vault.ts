@@ -1,11 +1,6 @@
 import type { Profile } from '../model/profile.ts';
 import { GUIDES } from './recovery-guides.ts';
-import {
-  DEFAULT_TROUBLESHOOTING_HINTS,
-  type DetectionRules,
-  definePort,
-  HOST_PATTERN,
-} from './system.ts';
+import { DEFAULT_TROUBLESHOOTING_HINTS, definePort } from './system.ts';
 
 /**
  * With integrated storage, Vault and OpenBao run hashicorp/raft on the cluster port, and the leader
@@ -117,24 +112,4 @@ export const vault: Profile = {
   ready:
     'the server is the leader and is connected to a majority, or has a working connection to the leader',
   checkedAgainst: 'real servers, Vault 2.0.1 from conda-forge',
-};
-
-export const vaultDetectionRules: DetectionRules = {
-  listening: [['client', 'cluster']],
-  containers: [
-    { image: /^(?:vault(?:-enterprise)?|openbao)$/, text: /\bserver\b(?![\s\S]*\s-dev\b)/ },
-  ],
-  ports: {
-    client: { name: /^(?:https?|vault|api)$/, key: /^listener\.(?:tcp\.)?address$/ },
-    cluster: { name: /internal|cluster/, key: /^listener\.(?:tcp\.)?cluster\.address$/ },
-  },
-  seeds: { key: /retry\.join\.leader\.api\.addr$/, entry: `//${HOST_PATTERN}` },
-  noQuorum: {
-    setting:
-      /^(?:ha\.)?storage\.(?:azure|cassandra|cockroachdb|consul|dynamodb|etcd|file|gcs|inmem|mysql|postgresql|s3|spanner|zookeeper)\b/,
-    unless: /^(?:ha\.)?storage\.raft\b/,
-    reason: 'the servers do not use integrated (Raft) storage',
-    gateRemedy:
-      'replace --gate with --ask=server to monitor the servers, and gate their storage instead',
-  },
 };

@@ -1,7 +1,10 @@
-import { OBSERVER_RELAY_PORT_ROLE, type Profile } from '../model/profile.ts';
-import { QUORUM_TLS_REMEDY, ZOOKEEPER_LOG_RULES } from './logs/zookeeper.ts';
+import type { Profile } from '../model/profile.ts';
 import { GUIDES } from './recovery-guides.ts';
-import { type DetectionRules, definePort, HOST_PATTERN } from './system.ts';
+import { definePort } from './system.ts';
+
+/** The TLS handshake is inside the follower's retry loop (`Learner.connectToLeader`). */
+export const QUORUM_TLS_REMEDY =
+  "Enable ZooKeeper's quorum TLS (sslQuorum=true), with which a follower retries the connection. A running ensemble must migrate in several rollouts, so follow deploy/RECIPES.md#in-istios-ambient-mode.";
 
 /**
  * ZooKeeper opens the client and election ports in every state (`QuorumPeer`). Only the leader
@@ -49,57 +52,8 @@ export const zookeeper: Profile = {
   },
   ownWord: 'srvr',
   status: { protocol: 'zookeeper', port: 'client' },
-  logs: ZOOKEEPER_LOG_RULES,
   ready:
     'the member is the leader and is connected to a majority of the voters, or has a working connection to the leader, and its client port is open',
   rolloutCheckedAgainst: '3.9',
   checkedAgainst: "real servers, Debian's 3.8 and 3.9.5 from Maven Central",
-};
-
-export const zookeeperDetectionRules: DetectionRules = {
-  listening: [['election']],
-  containers: [
-    { image: /^(?:(?:kubernetes-|cp-|debian-)?zookeeper|zookeeper-server)$/ },
-    { text: /\bzkServer\.sh\b|\bQuorumPeerMain\b|\bzookeeper-server-start(?:\.sh)?\b/ },
-    { ports: [2888, 3888] },
-  ],
-  // See docker/bin/zookeeperStart.sh in pravega/zookeeper-operator. A mirror may rename the image.
-  serviceLookup: { image: /\bpravega[/_-]zookeeper(?:[:@]|$)/, text: /\bzookeeperStart\.sh\b/ },
-  distributions: [
-    {
-      name: "Bitnami's image with TLS",
-      ports: { client: [2181, 3181] },
-      detectedBy: [[3181, 3888]],
-    },
-  ],
-  ports: {
-    client: {
-      name: /^(?:(?:zk|zookeeper|tls|secure)-?)?client(?:-(?:port|tls|secure))?$|^(?:zk|zookeeper)$/,
-      key: /(?:^|\.)(?:secure\.?)?client\.?port$|^zoo\.(?:tls\.)?port\.number$/,
-    },
-    quorum: { name: /follower|peer|quorum|^server(?:-port)?$/, key: /^(?:zk\.)?server\.port$/ },
-    [OBSERVER_RELAY_PORT_ROLE]: {
-      name: /^observer-?master$/,
-      key: /(?:^|\.)observer\.?master\.?port$/,
-    },
-    election: { name: /elect/, key: /(?:^|\.)election\.port$/ },
-  },
-  voters: {
-    key: /(?:^|\.)servers$|^server\.\d+$/,
-    // With multiAddress, a line lists several addresses of one server, separated by `|`.
-    entry: `(?<continued> ?\\| ?)?${HOST_PATTERN}:(?<quorum>\\d+):(?<election>\\d+)(?::(?:participant|(?<observer>observer))?)?(?:;(?:[\\w.]*:)?(?<client>\\d+)(?![\\w.:]))?`,
-  },
-  // Some images, such as Pulsar's, take a plain list of host names and generate the server.N lines
-  // of zoo.cfg from it.
-  voterHosts: {
-    key: /^(?:zookeeper|zoo|zk)\.(?:servers|hosts|ensemble)$/,
-    entry: String.raw`(?<=^|[\s,;])(?!\d+$)${HOST_PATTERN}(?::\d+)?(?=$|[\s,;])`,
-  },
-  count: /^servers$/,
-  noVote: [{ key: /^peertype$/, value: /^observer$/i }],
-  dedicatedLeader: { key: /(?:^|\.)leader\.?serves$/, value: /^no$/ },
-  // Bitnami's image derives sslQuorum from ZOO_TLS_QUORUM_ENABLE.
-  quorumTls: { key: /(?:^|\.)ssl\.?quorum$|^zoo\.tls\.quorum\.enable$/, value: /^(?:true|yes)\b/i },
-  tiebreaker: /(?:^|\.)oracle\.?path$/,
-  weights: { id: /^server\.(\d+)$/, group: /^group\.\d+$/, weight: /^weight\.(\d+)$/ },
 };

@@ -3,9 +3,6 @@
  * release have such text, and this is the only code that reads its words.
  */
 import type { LogSignature } from '../model/log-schema.ts';
-import type { TroubleshootingAdvice } from '../model/profile.ts';
-import { KEEP_RUNNING_MEMBERS } from '../problems/cause-remedies.ts';
-import { ACTION_BY_FINDING, FINDING_STEPS } from '../problems/finding-remedies.ts';
 import { AMBIENT_TUNNEL_PORT, MESH_HINT_BY_KIND } from '../problems/mesh-advice.ts';
 import { listRebuildSteps } from '../problems/rebuild.ts';
 import { fillInRemedy } from '../problems/remedy.ts';
@@ -13,17 +10,15 @@ import { REPLACE_PODS } from '../problems/restart-steps.ts';
 import {
   addRequirement,
   createStep,
-  fillInSteps,
   type Step,
   type StepAction,
   type Steps,
   VOLUME_REPAIR_HINT,
 } from '../problems/steps.ts';
-import { listStaleAddressSteps } from './findings/stale-addresses.ts';
 
-type Sentences = Readonly<Record<string, string>>;
+export type Sentences = Readonly<Record<string, string>>;
 
-interface TextRemedy {
+export interface TextRemedy {
   readonly code: string;
   readonly cause: string;
   readonly remedy: string;
@@ -32,36 +27,6 @@ interface TextRemedy {
 
 const CHANGING_COMMAND =
   /\bkubectl (?:-n \S+ )?(?:annotate|apply|create|delete|drain|edit|label|patch|rollout|scale|set)\b|\bquorum-probe (?:inject|rollout)\b/;
-
-/**
- * Returns the steps of a sidecar's finding, or of a problem in a Kubernetes object. Each of `sentencesByTopic` that
- * the text contains becomes a step of its own, so that the caller can leave it out.
- */
-export function readProblemSteps(
-  problem: TextRemedy,
-  advice: TroubleshootingAdvice,
-  sentencesByTopic: Sentences = {},
-): Steps {
-  if (problem.steps !== undefined) return problem.steps;
-  const { code } = problem;
-  const action = Object.hasOwn(ACTION_BY_FINDING, code) ? ACTION_BY_FINDING[code] : undefined;
-  const steps = splitText(problem, action ?? 'advise', sentencesByTopic);
-  const alternative = listStepsWithoutQuorum(code, advice).filter(
-    ({ requires }) => !requires?.includes('quorum'),
-  );
-  return alternative.length === 0
-    ? steps
-    : [...addRequirement('quorum', steps), ...addRequirement('no-quorum', alternative)];
-}
-
-/** The text that earlier releases have for these codes presupposes a quorum. */
-function listStepsWithoutQuorum(code: string, advice: TroubleshootingAdvice): Steps {
-  if (code === 'stale-peer-address')
-    return listStaleAddressSteps(advice, { hasOldPeer: true, hasOldPrimary: false });
-  if (code === 'data-diverged' || code === 'certificate-expiring')
-    return fillInSteps(FINDING_STEPS[code]);
-  return code === 'pods-outdated' || code === 'parallel-gated-set' ? [KEEP_RUNNING_MEMBERS] : [];
-}
 
 export function readSignatureSteps(signature: LogSignature): Steps {
   const { steps, rebuild, remedy } = signature;
@@ -74,11 +39,6 @@ export function readSignatureSteps(signature: LogSignature): Steps {
 /** Returns true if the remedy writes, moves or deletes data. A profile that an early release printed has only the hint. */
 export function changesData({ changesData: isDeclared, remedy }: LogSignature): boolean {
   return isDeclared ?? remedy.includes(VOLUME_REPAIR_HINT.text);
-}
-
-/** Returns true if the signature shows that the member's data is damaged or gone. */
-export function needsRebuild({ steps = [], rebuild }: LogSignature): boolean {
-  return rebuild !== undefined || steps.some(({ action }) => action === 'protect-copies');
 }
 
 function readRebuild({
@@ -102,7 +62,7 @@ function readRebuild({
 }
 
 /** The first unknown part of the text gets the action, and the later ones continue it. */
-function splitText(
+export function splitText(
   { cause, remedy }: TextRemedy,
   action: StepAction,
   sentencesByTopic: Sentences = {},

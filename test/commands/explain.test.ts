@@ -11,18 +11,18 @@ import { createRunbookRouter } from '../../src/http/runbook/router.ts';
 import { FINDING_CODES } from '../../src/problems/findings.ts';
 import { OUTAGE_REASONS } from '../../src/problems/outage-reasons.ts';
 import { ROLLOUT_RISKS } from '../../src/problems/rollout-risks.ts';
-import { PROFILES } from '../../src/profiles/index.ts';
+import { PROFILES_WITH_LOGS } from '../../src/profiles/logs/index.ts';
 import { STATES } from '../http/page/states.ts';
 import { buildProgram } from '../support/built-program.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 const REMEDY = 'Open http://host/<img src=x> & *renew* [it](x) in `a_b_`.';
 const CUSTOM_PROFILE = JSON.stringify({
-  ...PROFILES.get('etcd'),
+  ...PROFILES_WITH_LOGS.get('etcd'),
   name: 'own',
   title: 'Own',
   logs: {
-    ...PROFILES.get('etcd')?.logs,
+    ...PROFILES_WITH_LOGS.get('etcd')?.logs,
     signatures: ['license-expired', 'no-quorum'].map((code) => ({
       code,
       pattern: 'expired',
@@ -73,7 +73,9 @@ const CODES = new Set([
   ...OUTAGE_REASONS,
   ...ROLLOUT_RISKS,
   ...(rules.match(/(?<=\balert: )\w+/g) ?? []),
-  ...[...PROFILES.values()].flatMap(({ logs }) => logs?.signatures.map(({ code }) => code) ?? []),
+  ...[...PROFILES_WITH_LOGS.values()].flatMap(
+    ({ logs }) => logs?.signatures.map(({ code }) => code) ?? [],
+  ),
 ]);
 
 test('every code that the source can print is listed and has a wrapped entry', async () => {
@@ -139,7 +141,7 @@ test('the kubectl plugin runs explain', () => {
 
 test('/runbook lists and serves every code, and shows custom text as text', async (t) => {
   const router = createRunbookRouter({
-    builtInProfiles: [...PROFILES.values()],
+    builtInProfiles: [...PROFILES_WITH_LOGS.values()],
     profile: readProfileFile('own.yaml', CUSTOM_PROFILE),
     getReport: () => STATES.leader.report,
   });

@@ -5,15 +5,16 @@ import { Ajv2020 } from 'ajv/dist/2020.js';
 import { formatProfileYaml } from '../../src/commands/profiles.ts';
 import { readProfileFile } from '../../src/config/profile-file.ts';
 import { UsageError } from '../../src/config/usage-error.ts';
+import { getBuiltInProfile } from '../../src/config/values.ts';
 import { buildProfileJsonSchema } from '../../src/model/profile-schema.ts';
-import { PROFILES } from '../../src/profiles/index.ts';
+import { PROFILES_WITH_LOGS } from '../../src/profiles/logs/index.ts';
 import { invoke } from './invocation.ts';
 
 const validate = new Ajv2020({ allErrors: true }).compile(buildProfileJsonSchema() as object);
 
-for (const [name, profile] of PROFILES) {
+for (const [name, profile] of PROFILES_WITH_LOGS) {
   test(`${name}, printed and read again, is the same profile`, () => {
-    const text = formatProfileYaml(profile);
+    const text = formatProfileYaml(getBuiltInProfile(name));
     assert.deepEqual(readProfileFile('own.yaml', text), profile);
     assert.match(text, /--profile-file/);
   });
@@ -28,7 +29,7 @@ for (const name of ['zookeeper', 'rabbitmq', 'etcd'] as const) {
     const file = new URL(`../fixtures/profiles/old-form-${name}.yaml`, import.meta.url);
     const read = readProfileFile('old.yaml', readFileSync(file, 'utf8'));
     const { advice, status, logs, dataCheck, rolloutCheckedAgainst, ...now } =
-      PROFILES.get(name) ?? assert.fail(`no ${name}`);
+      PROFILES_WITH_LOGS.get(name) ?? assert.fail(`no ${name}`);
     const { listenEverywhere, memberList, keepalive } = advice;
     assert.deepEqual(read, {
       ...now,
@@ -75,7 +76,7 @@ test('reports errors in the legacy profile format', () => {
 });
 
 test('the published schema does not require fields that have a default', () => {
-  const { advice, ...etcd } = PROFILES.get('etcd') ?? assert.fail('no etcd');
+  const { advice, ...etcd } = PROFILES_WITH_LOGS.get('etcd') ?? assert.fail('no etcd');
   const { listenEverywhere, memberList, keepalive } = advice;
   const { ownWord: _, checkedAgainst: __, ...least } = etcd;
   const file = { ...least, advice: { listenEverywhere, memberList, keepalive } };
@@ -91,7 +92,7 @@ test('ownWord defaults to null', () => {
 
 test('rejects ownWord in a profile without a client port', () => {
   const text = formatProfileYaml({
-    ...(PROFILES.get('rabbitmq') ?? assert.fail('no rabbitmq')),
+    ...(PROFILES_WITH_LOGS.get('rabbitmq') ?? assert.fail('no rabbitmq')),
     ownWord: 'srvr',
   }).replace('kind: clients', 'kind: short-lived');
   assert.throws(
@@ -102,8 +103,10 @@ test('rejects ownWord in a profile without a client port', () => {
   );
 });
 
-const ETCD = formatProfileYaml(PROFILES.get('etcd') ?? assert.fail('no etcd'));
-const ZOOKEEPER = formatProfileYaml(PROFILES.get('zookeeper') ?? assert.fail('no zookeeper'));
+const ETCD = formatProfileYaml(PROFILES_WITH_LOGS.get('etcd') ?? assert.fail('no etcd'));
+const ZOOKEEPER = formatProfileYaml(
+  PROFILES_WITH_LOGS.get('zookeeper') ?? assert.fail('no zookeeper'),
+);
 
 /** Changes that make a valid profile invalid, each with the expected error. */
 const REFUSALS: readonly (readonly [string, string | RegExp, string, string])[] = [

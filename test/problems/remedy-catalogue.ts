@@ -1,13 +1,14 @@
 // Lists every built-in remedy as steps, and describes the states in which the tests select among them.
 import assert from 'node:assert/strict';
-import { CAUSE_REMEDIES } from '../../src/problems/cause-remedies.ts';
+import { CAUSE_REMEDIES } from '../../src/cli/problems/cause-remedies.ts';
+import { readProblemSteps } from '../../src/cli/problems/problem-steps.ts';
 import { FINDING_REMEDIES, FINDING_STEPS } from '../../src/problems/finding-remedies.ts';
 import type { PodState, RepairState } from '../../src/problems/repair-state.ts';
 import { fillInSteps, type Steps } from '../../src/problems/steps.ts';
-import { PROFILES } from '../../src/profiles/index.ts';
+import { PROFILES_WITH_LOGS } from '../../src/profiles/logs/index.ts';
 import { buildDivergenceFinding } from '../../src/report/findings/divergence.ts';
 import { listStaleAddressSteps } from '../../src/report/findings/stale-addresses.ts';
-import { readProblemSteps, readSignatureSteps } from '../../src/report/text-remedies.ts';
+import { readSignatureSteps } from '../../src/report/text-remedies.ts';
 
 export interface CatalogueEntry {
   /** The name of the profile, or an empty string for a remedy that all systems share. */
@@ -17,7 +18,7 @@ export interface CatalogueEntry {
   readonly isSideUnknown?: boolean | undefined;
 }
 
-const { advice: anyAdvice } = [...PROFILES.values()][0] ?? assert.fail();
+const { advice: anyAdvice } = [...PROFILES_WITH_LOGS.values()][0] ?? assert.fail();
 const DIVERGENCE = { minority: ['db-0', 'db-1'], compared: [] };
 
 export const REMEDY_CATALOGUE: readonly CatalogueEntry[] = [
@@ -31,7 +32,7 @@ export const REMEDY_CATALOGUE: readonly CatalogueEntry[] = [
     code,
     steps: readProblemSteps({ code, cause: '', remedy }, anyAdvice),
   })),
-  ...[...PROFILES.values()].flatMap(({ name: system, logs, advice }) => [
+  ...[...PROFILES_WITH_LOGS.values()].flatMap(({ name: system, logs, advice }) => [
     ...(logs?.signatures ?? []).map((signature) => ({
       system,
       code: signature.code,

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { readProblemSteps } from '../../src/cli/problems/problem-steps.ts';
 import { createGeneralState, type RepairState } from '../../src/problems/repair-state.ts';
 import { listPartitionSteps, selectDeletable } from '../../src/problems/restart-steps.ts';
 import { selectSteps } from '../../src/problems/select-steps.ts';
@@ -13,7 +14,6 @@ import {
   type Steps,
 } from '../../src/problems/steps.ts';
 import { PROFILES } from '../../src/profiles/index.ts';
-import { readProblemSteps } from '../../src/report/text-remedies.ts';
 import {
   type CatalogueEntry,
   createPod,

@@ -1,14 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
+import { DETECTION_RULES } from '../../src/cli/profiles/detection-rules.ts';
 import { listConfigurablePorts } from '../../src/model/profile.ts';
 import type { Owner } from '../../src/model/socket.ts';
+import { PROFILES } from '../../src/profiles/index.ts';
 import {
   detectSystemFromListeningPorts,
   KNOWN_SYSTEM_PORTS,
   type Listener,
-} from '../../src/profiles/detect.ts';
-import { DETECTION_RULES, PROFILES } from '../../src/profiles/index.ts';
+} from '../../src/profiles/listening-ports.ts';
+import { LISTENING_RULES } from '../../src/profiles/listening-rules.ts';
 
 const SERVER: Owner = { kind: 'uid', uid: 1_000 };
 const OTHER: Owner = { kind: 'uid', uid: 1_001 };
@@ -20,7 +22,10 @@ function listenOn(ports: readonly number[], owner: Owner = SERVER): Listener[] {
 const detectName = (name: string, by: string) => ({ kind: 'known', name, by });
 
 test('the detection rules use only roles that the profile has', () => {
-  for (const [name, { listening, ports }] of DETECTION_RULES) {
+  assert.deepEqual([...DETECTION_RULES.keys()], [...PROFILES.keys()]);
+  assert.deepEqual([...LISTENING_RULES.keys()], [...PROFILES.keys()]);
+  for (const [name, { ports }] of DETECTION_RULES) {
+    const { listening } = LISTENING_RULES.get(name) ?? assert.fail(name);
     const roles = listConfigurablePorts(PROFILES.get(name) ?? assert.fail(name)).map(
       ({ role }) => role,
     );
@@ -150,7 +155,7 @@ test('a detected system always has a matching signature, regardless of row order
       if (found.kind !== 'known') return;
       const open = new Set(rows.map(({ local }) => local.port));
       const { ports = [] } = PROFILES.get(found.name) ?? {};
-      const { listening = [], distributions = [] } = DETECTION_RULES.get(found.name) ?? {};
+      const { listening = [], distributions = [] } = LISTENING_RULES.get(found.name) ?? {};
       assert.ok(
         [...listening, ...distributions.flatMap(({ detectedBy }) => detectedBy)].some((sign) =>
           sign.every((one) =>
@@ -169,7 +174,7 @@ test('a distribution is detected by its ports, and the result includes them', ()
     detectSystemFromListeningPorts([
       ports.map((port) => ({ local: { address: '*', port }, owner: SERVER })),
     ]);
-  for (const [profile, { distributions = [] }] of DETECTION_RULES) {
+  for (const [profile, { distributions = [] }] of LISTENING_RULES) {
     for (const { ports, detectedBy } of distributions) {
       for (const shown of detectedBy) {
         const found = listening(...shown.map(Number), 22);

@@ -6,10 +6,10 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { BIND_NEW_VOLUME } from '../../src/cli/inspection/analyze/fit-remedies.ts';
+import { listShardReplacementSteps } from '../../src/cli/profiles/redis-shards.ts';
 import { getEffect, hasAction, joinSentences, type Steps } from '../../src/problems/steps.ts';
 import { PROFILES } from '../../src/profiles/index.ts';
 import { GUIDES } from '../../src/profiles/recovery-guides.ts';
-import { listShardReplacementSteps } from '../../src/profiles/redis-cluster.ts';
 import { findActions } from '../cluster/drills/actions/index.ts';
 import { DATA_DRILLS } from '../cluster/drills/data-incidents.ts';
 import { REMEDY_CATALOGUE } from '../problems/remedy-catalogue.ts';
@@ -169,8 +169,8 @@ test('no further file creates a step that discards data', () => {
       // The search by words covers the profile's text in this step.
       'src/cli/inspection/analyze/causes/status-causes.ts',
       'src/cli/inspection/analyze/fit-remedies.ts',
-      'src/problems/cause-remedies.ts',
-      'src/profiles/redis-cluster.ts',
+      'src/cli/problems/cause-remedies.ts',
+      'src/cli/profiles/redis-shards.ts',
       'src/report/findings/divergence.ts',
       'src/report/findings/stale-addresses.ts',
       // This file converts the text of custom profiles and of earlier releases.
@@ -240,7 +240,7 @@ const TESTED_STEPS: readonly TestedStep[] = [
     step: /^cluster create/,
     printedIn: [
       'src/profiles/redis-cluster.ts',
-      'src/problems/cause-remedies.ts',
+      'src/cli/problems/cause-remedies.ts',
       'runbook: cluster-not-created',
       'deploy/PROFILES.md',
     ],
@@ -257,7 +257,7 @@ const TESTED_STEPS: readonly TestedStep[] = [
   },
   {
     step: /^CLUSTER REPLICATE/,
-    printedIn: ['src/profiles/redis-cluster.ts'],
+    printedIn: ['src/profiles/redis-cluster.ts', 'src/cli/profiles/redis-shards.ts'],
     runBy: { [MOVED_PODS]: "{ 'MASTER-ID': id }" },
   },
   {
@@ -289,6 +289,8 @@ const SOURCES = [
   'src/profiles',
   'src/problems',
   'src/report',
+  'src/cli/problems',
+  'src/cli/profiles',
   'src/cli/inspection',
   'src/cli/rollout/refusal-remedies.ts',
   'src/cli/rollout/state.ts',

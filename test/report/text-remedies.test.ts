@@ -3,13 +3,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { reportedFindingsSchema } from '../../src/cli/inspection/collect/sidecar-findings.ts';
+import { readProblemSteps } from '../../src/cli/problems/problem-steps.ts';
 import { logSignatureSchema } from '../../src/model/log-schema.ts';
 import type { RepairState } from '../../src/problems/repair-state.ts';
 import { selectSteps } from '../../src/problems/select-steps.ts';
 import { hasAction, joinSentences, type Steps } from '../../src/problems/steps.ts';
-import { PROFILES } from '../../src/profiles/index.ts';
+import { PROFILES_WITH_LOGS } from '../../src/profiles/logs/index.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import { readProblemSteps, readSignatureSteps } from '../../src/report/text-remedies.ts';
+import { readSignatureSteps } from '../../src/report/text-remedies.ts';
 import { LOST, PRESENT } from '../problems/remedy-catalogue.ts';
 
 function selectForSignature(fields: object, state: RepairState) {
@@ -33,7 +34,7 @@ test('the key rebuild of a custom profile gives the steps for each state', () =>
 });
 
 test('a built-in rebuild also has the key rebuild, which protects the copies without the typed steps', () => {
-  const signatures = [...PROFILES.values()]
+  const signatures = [...PROFILES_WITH_LOGS.values()]
     .flatMap(({ logs }) => logs?.signatures ?? [])
     .filter(({ steps = [] }) => hasAction(steps, 'protect-copies'));
   assert.ok(signatures.length > 10);

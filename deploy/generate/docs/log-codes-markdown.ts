@@ -1,10 +1,10 @@
-import { PROFILES } from '../../../src/profiles/index.ts';
+import { PROFILES_WITH_LOGS } from '../../../src/profiles/logs/index.ts';
 import { groupBy } from '../../../src/util/pure/collections.ts';
 import { code, renderTable } from './markdown-table.ts';
 
 /** Lists the built-in profiles' log codes with their titles. `explain` and `/runbook` have the remedies. */
 export function renderLogCodes(): string {
-  const signatures = [...PROFILES.values()].flatMap(({ logs }) => logs?.signatures ?? []);
+  const signatures = [...PROFILES_WITH_LOGS.values()].flatMap(({ logs }) => logs?.signatures ?? []);
   return renderTable(
     ['Code', 'The log shows that'],
     [...groupBy(signatures, (signature) => signature.code)]

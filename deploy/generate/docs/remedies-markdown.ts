@@ -1,6 +1,6 @@
+import { CAUSE_REMEDIES } from '../../../src/cli/problems/cause-remedies.ts';
 import { REFUSAL_REMEDIES } from '../../../src/cli/rollout/refusal-remedies.ts';
 import { renderRemedyMarkdown } from '../../../src/http/runbook/steps-markdown.ts';
-import { CAUSE_REMEDIES } from '../../../src/problems/cause-remedies.ts';
 import { FINDING_REMEDIES, FINDING_STEPS } from '../../../src/problems/finding-remedies.ts';
 import { OUTAGE_REMEDIES } from '../../../src/problems/outage-reasons.ts';
 import { formatPolicyCommand } from '../../../src/problems/policy-command.ts';

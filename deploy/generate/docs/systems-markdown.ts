@@ -1,5 +1,6 @@
-import { DETECTION_RULES, PROFILES } from '../../../src/profiles/index.ts';
-import { OPERATORS } from '../../../src/profiles/operators.ts';
+import { OPERATORS } from '../../../src/cli/profiles/operators.ts';
+import { PROFILES } from '../../../src/profiles/index.ts';
+import { LISTENING_RULES } from '../../../src/profiles/listening-rules.ts';
 import { code, renderTable } from './markdown-table.ts';
 
 const DATA_CHECKS = {
@@ -54,7 +55,7 @@ export function renderSystems(): string {
 export function renderDistributions(): string {
   return renderTable(
     ['Distribution', 'Profile', 'Ports by role'],
-    [...DETECTION_RULES].flatMap(([profile, { distributions = [] }]) =>
+    [...LISTENING_RULES].flatMap(([profile, { distributions = [] }]) =>
       distributions.map(({ name, ports }) => [
         name,
         code(profile),

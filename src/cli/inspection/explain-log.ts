@@ -4,7 +4,7 @@ import { createGeneralState } from '../../problems/repair-state.ts';
 import { selectSteps } from '../../problems/select-steps.ts';
 import { createStep } from '../../problems/steps.ts';
 import { DEFAULT_PROFILE } from '../../profiles/index.ts';
-import { CLIENT_LOG_ADVICE } from '../../profiles/logs/detection.ts';
+import { addBuiltInLogRules } from '../../profiles/logs/index.ts';
 import { ZTUNNEL_SIGNATURES } from '../../profiles/logs/ztunnel.ts';
 import { getErrorCode } from '../../util/pure/errors.ts';
 import { joinWithAnd } from '../../util/pure/lists.ts';
@@ -21,6 +21,7 @@ import {
   type SystemChoice,
 } from '../logs/sources.ts';
 import { findScriptExit } from '../logs/start-errors.ts';
+import { CLIENT_LOG_ADVICE } from '../profiles/log-detection.ts';
 import {
   explainMatch,
   explainUnrecognizedError,
@@ -48,7 +49,7 @@ export async function diagnoseLogFile(
   path: string,
   profile: Profile | null,
 ): Promise<EnsembleDiagnosis> {
-  const log = await readLog(path, profile);
+  const log = await readLog(path, profile && addBuiltInLogRules(profile));
   const result = typeof log === 'string' ? { summary: log } : explainServers(log);
   return {
     schemaVersion: 1,

@@ -1,10 +1,10 @@
 /** Finds the login that a pod's server already has. The result names keys and contains no password. */
 
 import { formatLoginKeys, type LoginKey } from '../../model/login-key.ts';
-import { isContainerRunningSystem } from '../../profiles/detect.ts';
-import type { ServerConfigSetting } from '../../profiles/from-settings.ts';
 import { PROFILES } from '../../profiles/index.ts';
-import type { AccessRequirement } from '../../profiles/status-access.ts';
+import { isContainerRunningSystem } from '../profiles/containers.ts';
+import type { ServerConfigSetting } from '../profiles/from-settings.ts';
+import type { AccessRequirement } from '../profiles/status-access.ts';
 import { formatKeyReference, type KeyReference } from './key-references.ts';
 import {
   explainHiddenSettings,

@@ -1,10 +1,10 @@
 import type { Profile } from '../../model/profile.ts';
-import { PROFILES } from '../../profiles/index.ts';
+import { PROFILES_WITH_LOGS } from '../../profiles/logs/index.ts';
 import {
   CLIENT_LIBRARY_LINE,
   LOG_DETECTION_RULES,
   type LogDetectionRule,
-} from '../../profiles/logs/detection.ts';
+} from '../profiles/log-detection.ts';
 import { MAX_SEARCHED_CHARS, removeQuotePrefix } from './line-kinds.ts';
 import { createLogScanner } from './scanner.ts';
 
@@ -67,7 +67,7 @@ export function createSystemDetector(): SystemDetector {
  * match wins. `fallback` wins a tie, because systems share signatures such as that of a full disk.
  */
 export function guessProfile(lines: readonly string[], fallback: Profile): Profile {
-  const matches = [...new Set([fallback, ...PROFILES.values()])].flatMap((profile) => {
+  const matches = [...new Set([fallback, ...PROFILES_WITH_LOGS.values()])].flatMap((profile) => {
     if (profile.logs === undefined) return [];
     const scanner = createLogScanner(profile.logs);
     for (const line of lines) scanner.push(removeQuotePrefix(line));

@@ -1,5 +1,4 @@
 import { isOutage, type LogRules, type LogSignature } from '../../model/log-schema.ts';
-import { isBuiltInLogPattern } from '../../profiles/patterns.ts';
 import {
   type BacktrackingBudget,
   compileProfilePattern,
@@ -9,6 +8,7 @@ import { maskSecrets } from '../../util/secrets.ts';
 import { sanitizeLine } from '../../util/terminal.ts';
 import { copyText } from './copy-text.ts';
 import type { LogLine } from './original.ts';
+import { isBuiltInLogPattern } from './patterns.ts';
 import { createRecurrenceTracker } from './recurrences.ts';
 import { MAX_QUOTE_LENGTH } from './tail.ts';
 

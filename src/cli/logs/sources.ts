@@ -1,9 +1,9 @@
 import type { Profile } from '../../model/profile.ts';
-import { DEFAULT_PROFILE, PROFILES } from '../../profiles/index.ts';
-import { SERVER_ID } from '../../profiles/logs/detection.ts';
-import { hasCustomLogPatterns } from '../../profiles/patterns.ts';
+import { DEFAULT_PROFILE } from '../../profiles/index.ts';
+import { PROFILES_WITH_LOGS } from '../../profiles/logs/index.ts';
 import { groupBy } from '../../util/pure/collections.ts';
 import { sanitizeLine } from '../../util/terminal.ts';
+import { SERVER_ID } from '../profiles/log-detection.ts';
 import { createLogAnalyzer, isLogLine, type LogAnalysis, type LogAnalyzer } from './analyzer.ts';
 import { createChronologicalBuffer } from './chronological.ts';
 import { copyText } from './copy-text.ts';
@@ -18,6 +18,7 @@ import { createEntrySplitter } from './export-formats.ts';
 import { copyLineStart } from './line-kinds.ts';
 import { splitLines } from './lines.ts';
 import type { OmissionKind, Omissions } from './omissions.ts';
+import { hasCustomLogPatterns } from './patterns.ts';
 import { createPodNamer } from './pod-names.ts';
 import { findTimestampMs } from './timestamps.ts';
 
@@ -164,7 +165,7 @@ function chooseSystem(
   const detected = source.detector.getResult();
   const name = detected === null ? findMainProfile(all) : detected.profile;
   if (name === undefined) return null;
-  const profile = PROFILES.get(name ?? '');
+  const profile = PROFILES_WITH_LOGS.get(name ?? '');
   if (profile === undefined)
     return { by: 'foreign', profile: null, isClient: detected?.hasClientLines === true };
   const title = detected?.showsMode ? profile.title : getProductName(profile);
@@ -172,7 +173,7 @@ function chooseSystem(
 }
 
 function chooseFallback(excerpt: readonly string[]): SystemChoice {
-  const assumed = PROFILES.get(DEFAULT_PROFILE);
+  const assumed = PROFILES_WITH_LOGS.get(DEFAULT_PROFILE);
   if (assumed === undefined) return { by: 'foreign', profile: null };
   const profile = guessProfile(excerpt, assumed);
   return {

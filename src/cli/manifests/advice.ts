@@ -1,16 +1,16 @@
 import * as z from 'zod';
 import { getBuiltInProfile } from '../../config/values.ts';
-import { isContainerRunningDataServer } from '../../profiles/detect.ts';
+import type { ContainerObject } from '../kubernetes/objects.ts';
+import { summarizeContainer } from '../kubernetes/pods.ts';
+import { hasParallelPodManagement } from '../kubernetes/stateful-set.ts';
+import { isContainerRunningDataServer } from '../profiles/containers.ts';
+import { DETECTION_RULES } from '../profiles/detection-rules.ts';
 import {
   findTiebreakerSetting,
   readDeclaredVoters,
   readDeclaredWeights,
-} from '../../profiles/from-settings.ts';
-import { DETECTION_RULES } from '../../profiles/index.ts';
-import { OPERATORS } from '../../profiles/operators.ts';
-import type { ContainerObject } from '../kubernetes/objects.ts';
-import { summarizeContainer } from '../kubernetes/pods.ts';
-import { hasParallelPodManagement } from '../kubernetes/stateful-set.ts';
+} from '../profiles/from-settings.ts';
+import { OPERATORS } from '../profiles/operators.ts';
 import { hasMajority, warnAboutDisruptionBudgets, warnAboutTooFewVoters } from './availability.ts';
 import {
   explainMissingQuorumOfSet,

@@ -2,11 +2,17 @@
 
 import type { LoginKey } from '../../model/login-key.ts';
 import { stripDomain } from '../../model/member-names.ts';
+import { formatPorts, PROFILES } from '../../profiles/index.ts';
+import type { LoginSources } from '../kubernetes/login-sources.ts';
+import { type ContainerObject, parseSecrets } from '../kubernetes/objects.ts';
+import { deriveServerAccess, type ServerAccess } from '../kubernetes/pod-login.ts';
+import { listConfigMapNames, listDeclaredPorts, summarizeContainer } from '../kubernetes/pods.ts';
+import { readServerSettings } from '../kubernetes/server-settings.ts';
 import {
   type ContainerSummary,
   isContainerRunningProgram,
   isContainerRunningSystem,
-} from '../../profiles/detect.ts';
+} from '../profiles/containers.ts';
 import {
   explainMissingQuorum,
   findNonVoterSetting,
@@ -14,13 +20,7 @@ import {
   readDeclaredPorts,
   readDeclaredVoters,
   type ServerConfigSetting,
-} from '../../profiles/from-settings.ts';
-import { formatPorts, PROFILES } from '../../profiles/index.ts';
-import type { LoginSources } from '../kubernetes/login-sources.ts';
-import { type ContainerObject, parseSecrets } from '../kubernetes/objects.ts';
-import { deriveServerAccess, type ServerAccess } from '../kubernetes/pod-login.ts';
-import { listConfigMapNames, listDeclaredPorts, summarizeContainer } from '../kubernetes/pods.ts';
-import { readServerSettings } from '../kubernetes/server-settings.ts';
+} from '../profiles/from-settings.ts';
 import type { Manifests } from './grouped-manifests.ts';
 import {
   findServerInTemplate,

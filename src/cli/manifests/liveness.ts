@@ -4,11 +4,11 @@
  */
 import { posix } from 'node:path';
 import * as z from 'zod';
-import { isContainerRunningDataServer } from '../../profiles/detect.ts';
-import { findQuorumCheck } from '../../profiles/liveness-probes.ts';
 import type { ContainerObject } from '../kubernetes/objects.ts';
 import { summarizeContainer } from '../kubernetes/pods.ts';
 import { listMountedFiles } from '../kubernetes/used-config-maps.ts';
+import { isContainerRunningDataServer } from '../profiles/containers.ts';
+import { findQuorumCheck } from '../profiles/liveness-probes.ts';
 import { countMembers, type Ensemble } from './availability.ts';
 import type { Manifests } from './grouped-manifests.ts';
 import {

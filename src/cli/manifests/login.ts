@@ -2,8 +2,8 @@
 
 import { UsageError } from '../../config/usage-error.ts';
 import { getBuiltInProfile } from '../../config/values.ts';
-import { LOGIN_SETTINGS } from '../../profiles/login-settings.ts';
 import { describeAccess, describeLogin } from '../kubernetes/pod-login.ts';
+import { LOGIN_SETTINGS } from '../profiles/login-settings.ts';
 import { type Advice, createNote } from './messages.ts';
 import { getMountedLogin, type SidecarPlan } from './sidecar.ts';
 

@@ -1,5 +1,4 @@
 import * as z from 'zod';
-import { isContainerRunningSystem } from '../../profiles/detect.ts';
 import { matchesSelector } from '../kubernetes/label-selector.ts';
 import {
   type ContainerObject,
@@ -9,6 +8,7 @@ import {
 } from '../kubernetes/objects.ts';
 import { isQuorumProbeContainer, summarizeContainer } from '../kubernetes/pods.ts';
 import { POD_NAME_LABEL } from '../kubernetes/stateful-set.ts';
+import { isContainerRunningSystem } from '../profiles/containers.ts';
 import { SIDECAR_POD_LABEL } from './sidecar.ts';
 
 /** A StatefulSet manifest whose pod template defines containers, as opposed to a partial patch. */

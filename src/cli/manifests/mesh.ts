@@ -1,12 +1,12 @@
 import { UsageError } from '../../config/usage-error.ts';
 import { portOverrideOptionType } from '../../config/values.ts';
-import { declaresQuorumTls } from '../../profiles/from-settings.ts';
 import { overridePorts, PROFILES } from '../../profiles/index.ts';
 import { buildConnectRetryEnvoyFilter } from '../../report/findings/mesh-remedies.ts';
 import type { Match } from '../../util/pure/match.ts';
 import { quoteShellArgument } from '../../util/pure/shell.ts';
 import { DATAPLANE_MODE_LABEL } from '../kubernetes/mesh-redirection.ts';
 import { parseEnvoyFilters, parseNamespaces } from '../kubernetes/objects.ts';
+import { declaresQuorumTls } from '../profiles/from-settings.ts';
 import { listServerSettings } from './declared-config.ts';
 import type { Manifests } from './grouped-manifests.ts';
 import { formatObjectName, isSameNamespace, type StatefulSet } from './manifest.ts';

@@ -1,9 +1,9 @@
 /** The messages that accompany the admission policy for an operator's resource. */
 
 import { formatRestartCommand } from '../../problems/policy-command.ts';
-import type { CustomResource, OperatorKind } from '../../profiles/operators.ts';
 import { formatNamespaceFlag, quoteShellArgument } from '../../util/pure/shell.ts';
 import { CONTAINER_NAME } from '../kubernetes/pods.ts';
+import type { CustomResource, OperatorKind } from '../profiles/operators.ts';
 import { listSidecarPrerequisiteWarnings } from './advice.ts';
 import { type Advice, createNote } from './messages.ts';
 import { buildRule, buildScrapeRule, formatCreationCommand } from './separate-policy.ts';

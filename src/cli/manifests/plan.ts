@@ -7,14 +7,14 @@ import {
 } from '../../config/values.ts';
 import { isTestedAgainstRealServers } from '../../model/profile.ts';
 import type { StatusQueryTarget } from '../../model/settings.ts';
-import { detectSystemFromContainers, isContainerRunningProgram } from '../../profiles/detect.ts';
-import { declaresDedicatedLeader } from '../../profiles/from-settings.ts';
 import { PROFILES } from '../../profiles/index.ts';
 import { quoteShellArgument } from '../../util/pure/shell.ts';
 import type { ContainerObject } from '../kubernetes/objects.ts';
 import type { ServerAccess } from '../kubernetes/pod-login.ts';
 import { CONTAINER_NAME, summarizeContainer } from '../kubernetes/pods.ts';
 import { hasParallelPodManagement } from '../kubernetes/stateful-set.ts';
+import { detectSystemFromContainers, isContainerRunningProgram } from '../profiles/containers.ts';
+import { declaresDedicatedLeader } from '../profiles/from-settings.ts';
 import {
   explainMissingQuorumOfSet,
   findNonVotingRoleSetting,

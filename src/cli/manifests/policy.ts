@@ -2,13 +2,13 @@ import * as z from 'zod';
 import { UsageError } from '../../config/usage-error.ts';
 import { formatPolicyCommand } from '../../problems/policy-command.ts';
 import { formatPorts } from '../../profiles/index.ts';
+import { CONTAINER_NAME } from '../kubernetes/pods.ts';
 import {
   type CustomResource,
   OPERATORS,
   type OperatorKind,
   UNSUPPORTED_OPERATOR_KINDS,
-} from '../../profiles/operators.ts';
-import { CONTAINER_NAME } from '../kubernetes/pods.ts';
+} from '../profiles/operators.ts';
 import {
   assertDistinctPolicyNames,
   formatAdmissionPolicy,

@@ -1,11 +1,11 @@
 /** Tells the user how to replace the pods of the edited StatefulSets without losing the quorum. */
 
 import { stripDomain } from '../../model/member-names.ts';
-import { readDeclaredVoters } from '../../profiles/from-settings.ts';
 import { formatNameList } from '../../util/pure/lists.ts';
 import { formatNamespaceFlag, quoteShellArgument } from '../../util/pure/shell.ts';
 import { formatFailoverFlag } from '../kubernetes/failover-flag.ts';
 import { requiresManualPodReplacement, usesOnDeleteStrategy } from '../kubernetes/stateful-set.ts';
+import { readDeclaredVoters } from '../profiles/from-settings.ts';
 import type { Ensemble } from './availability.ts';
 import { listServerSettings, listVotingPods } from './declared-config.ts';
 import type { Manifests } from './grouped-manifests.ts';

@@ -1,8 +1,8 @@
 /** Warns about settings of the server's manifests that would defeat a later rollout or election. */
 import { getBuiltInProfile } from '../../config/values.ts';
-import { DETECTION_RULES } from '../../profiles/index.ts';
-import { LOGIN_SETTINGS } from '../../profiles/login-settings.ts';
 import { explainHttpPorts } from '../../report/findings/mesh-config-causes.ts';
+import { DETECTION_RULES } from '../profiles/detection-rules.ts';
+import { LOGIN_SETTINGS } from '../profiles/login-settings.ts';
 import { listServerSettings } from './declared-config.ts';
 import type { Manifests } from './grouped-manifests.ts';
 import { formatObjectName, isServiceOfSet, type StatefulSet } from './manifest.ts';

@@ -5,12 +5,12 @@
  * has `publishNotReadyAddresses: true`, so the members could then never form a quorum again.
  */
 import { UsageError } from '../../config/usage-error.ts';
-import { readDeclaredPorts, readDeclaredVoters } from '../../profiles/from-settings.ts';
 import { PROFILES } from '../../profiles/index.ts';
 import { formatNameList } from '../../util/pure/lists.ts';
 import { formatNamespaceFlag, quoteShellArgument } from '../../util/pure/shell.ts';
 import type { ServiceObject } from '../kubernetes/objects.ts';
 import { listDeclaredPorts } from '../kubernetes/pods.ts';
+import { readDeclaredPorts, readDeclaredVoters } from '../profiles/from-settings.ts';
 import { listServerSettings } from './declared-config.ts';
 import type { Manifests } from './grouped-manifests.ts';
 import {

@@ -3,9 +3,7 @@
  * rejoining. Those may refuse a stop. The others rest on a guess, and may only warn.
  */
 
-import { hasTrait } from '../../problems/findings.ts';
 import type { RolloutRisk } from '../../problems/rollout-risks.ts';
-import { readDeclaredVoters } from '../../profiles/from-settings.ts';
 import { isWarningOrCritical } from '../inspection/analyze/ranking.ts';
 import type { DiagnosedProblem } from '../inspection/analyze/schema.ts';
 import { mentionsHeadlessService } from '../inspection/collect/member-hosts.ts';
@@ -16,6 +14,8 @@ import type { PodObject } from '../kubernetes/objects.ts';
 import { listConfigMapNames, summarizeContainer } from '../kubernetes/pods.ts';
 import { readServerSettings } from '../kubernetes/server-settings.ts';
 import { isPodOutdated } from '../kubernetes/stateful-set.ts';
+import { hasTrait } from '../problems/causes.ts';
+import { readDeclaredVoters } from '../profiles/from-settings.ts';
 
 export interface RejoinRisk {
   readonly cause: DiagnosedProblem;

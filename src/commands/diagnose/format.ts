@@ -7,8 +7,8 @@ import type {
   EnsembleDiagnosis,
   Health,
 } from '../../cli/inspection/analyze/schema.ts';
+import { hasTrait } from '../../cli/problems/causes.ts';
 import { SYMPTOMS_HEADING } from '../../problems/finding-groups.ts';
-import { hasTrait } from '../../problems/findings.ts';
 import {
   createStep,
   joinStepsWithCommands,

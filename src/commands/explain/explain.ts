@@ -2,7 +2,7 @@ import { formatTypoSuggestion, quote } from '../../config/usage-error.ts';
 import { loadRunbook, type Runbook, SETUP_ANCHOR } from '../../http/runbook/lookup.ts';
 import type { RunbookSection } from '../../http/runbook/sections.ts';
 import type { Profile } from '../../model/profile.ts';
-import { PROFILES } from '../../profiles/index.ts';
+import { PROFILES_WITH_LOGS } from '../../profiles/logs/index.ts';
 import { formatMarkdownAsText } from './plain-text.ts';
 
 interface ExplainIo {
@@ -17,7 +17,7 @@ export async function explain(
   ownProfile: Profile | null,
   io: ExplainIo,
 ): Promise<number> {
-  const runbook = await loadRunbook(PROFILES.values(), ownProfile);
+  const runbook = await loadRunbook(PROFILES_WITH_LOGS.values(), ownProfile);
   if (runbook === null) {
     io.error('quorum-probe: explain cannot read deploy/RUNBOOK.md; reinstall quorum-probe\n');
     return 2;
@@ -42,7 +42,7 @@ export async function explain(
 
 /** Lists the codes that `explain` knows without a custom profile. */
 export async function listBuiltInCodes(): Promise<readonly string[]> {
-  return (await loadRunbook(PROFILES.values()))?.codes ?? [];
+  return (await loadRunbook(PROFILES_WITH_LOGS.values()))?.codes ?? [];
 }
 
 function formatIndex({ groups }: Runbook, width: number): string {

@@ -6,14 +6,14 @@ import { getBuiltInProfile } from '../../config/values.ts';
 import { buildEnsembleStatusDocument } from '../../model/ensemble.ts';
 import type { Observation } from '../../model/observation.ts';
 import type { HostReport, Report } from '../../model/report.ts';
+import { overridePorts } from '../../profiles/index.ts';
 import {
   detectSystemFromListeningPorts,
   KNOWN_SYSTEM_PORTS,
   type Listener,
   MAX_LISTENING_SOCKETS_FOR_DETECTION,
   type SystemDetectionFromPorts,
-} from '../../profiles/detect.ts';
-import { overridePorts } from '../../profiles/index.ts';
+} from '../../profiles/listening-ports.ts';
 import { buildEnsembleView } from '../../quorum/ensemble/view.ts';
 import { STATE_BEFORE_FIRST_SCAN } from '../../quorum/state.ts';
 import { assessMemberHealth } from '../../report/assess.ts';

@@ -18,7 +18,6 @@ import { createReadyShortcut } from '../../http/ready-shortcut.ts';
 import { createPeerReportPollingRouter } from '../../http/report-channel.ts';
 import { type HttpServer, type ServerFactory, startHttpServer } from '../../http/server.ts';
 import { buildEnsembleStatusDocument } from '../../model/ensemble.ts';
-import { PROFILES } from '../../profiles/index.ts';
 import { listCheckNames } from '../../report/checks.ts';
 import { readPackageVersion } from '../../util/version.ts';
 import type { Collectors } from './collectors.ts';
@@ -132,13 +131,15 @@ export function createHttpHandlers(sources: AppDependencies): Apps {
         createLazyRouter(['/', '/api/v1/stream'], async () =>
           (await import('../../http/page/router.ts')).createPageRouter(page),
         ),
-        createLazyRouter(['/runbook', '/runbook/:code'], async () =>
-          (await import('../../http/runbook/router.ts')).createRunbookRouter({
-            builtInProfiles: [...PROFILES.values()],
-            profile,
+        createLazyRouter(['/runbook', '/runbook/:code'], async () => {
+          const { createRunbookRouter } = await import('../../http/runbook/router.ts');
+          const { PROFILES_WITH_LOGS } = await import('../../profiles/logs/index.ts');
+          return createRunbookRouter({
+            builtInProfiles: [...PROFILES_WITH_LOGS.values()],
+            profile: { ...PROFILES_WITH_LOGS.get(profile.name), ...profile },
             getReport: agent.report,
-          }),
-        ),
+          });
+        }),
       ),
     }),
     healthApp: createHealthApp(agent, { ...sources, watched }),

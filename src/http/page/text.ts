@@ -4,7 +4,7 @@ import { describeReadiness } from '../../model/readiness.ts';
 import type { CheckStatus, Finding, MemberRole, Report } from '../../model/report.ts';
 import type { ServerFault } from '../../model/vocabulary.ts';
 import { groupFindingsByCause } from '../../problems/finding-groups.ts';
-import { hasTrait } from '../../problems/findings.ts';
+import { hasFindingTrait } from '../../problems/findings.ts';
 import { canReadSockets } from '../health.ts';
 import type { DisplayStatus } from './icons.ts';
 
@@ -128,7 +128,7 @@ export function formatHealthHeadline(report: Report): string {
 export function findMainProblem({ findings, verdict }: Report): Finding | null {
   const { first, notes } = groupFindingsByCause(findings);
   if (first !== null || verdict === 'healthy') return first;
-  return notes.find(({ code }) => hasTrait(code, 'normal-in-election')) ?? null;
+  return notes.find(({ code }) => hasFindingTrait(code, 'normal-in-election')) ?? null;
 }
 
 /**

@@ -3,6 +3,7 @@ import { MESH_HINT_BY_KIND, MESH_HINTS } from '../../problems/mesh-advice.ts';
 import { RESTORE_QUORUM_FIRST, type Rebuild } from '../../problems/rebuild.ts';
 import { createStep, VOLUME_REPAIR_HINT } from '../../problems/steps.ts';
 import { GUIDES } from '../recovery-guides.ts';
+import { QUORUM_TLS_REMEDY } from '../zookeeper.ts';
 import {
   createJvmOptionSignature,
   DATA_DIR_NOT_WRITABLE,
@@ -35,10 +36,6 @@ const RESYNC = {
 
 const CHECK_NAMES =
   'Check the Service name, the namespace and the cluster domain (usually cluster.local) in the server.N lines. The headless Service needs publishNotReadyAddresses: true, unless an operator manages it.';
-
-/** The TLS handshake is inside the follower's retry loop (`Learner.connectToLeader`). */
-export const QUORUM_TLS_REMEDY =
-  "Enable ZooKeeper's quorum TLS (sslQuorum=true), with which a follower retries the connection. A running ensemble must migrate in several rollouts, so follow deploy/RECIPES.md#in-istios-ambient-mode.";
 
 const REACHED_LEADER = /n\.state:LEADING|LEADING \(n\.state\)|LEADER ELECTION TOOK/.source;
 

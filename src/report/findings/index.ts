@@ -1,5 +1,5 @@
 import type { Finding } from '../../model/report.ts';
-import { type FindingCode, hasTrait } from '../../problems/findings.ts';
+import { type FindingCode, hasFindingTrait } from '../../problems/findings.ts';
 import { isOneShotScan, type TrackedConditionKey } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { attributeSilenceToAbsentPods } from './absent-pods.ts';
@@ -119,7 +119,7 @@ function rankFindings(
     .map((draft) => attributeToLoneServer(draft, evaluation))
     .map((draft) => appendNotServingReason(draft, evaluation.observation))
     .map((draft) =>
-      isTransient && hasTrait(draft.code, 'normal-in-election')
+      isTransient && hasFindingTrait(draft.code, 'normal-in-election')
         ? { ...draft, hasReducedSeverity: true }
         : appendNodePressureNote(draft, evaluation.observation.node),
     );

@@ -1,5 +1,5 @@
 import type { NodeLoad } from '../../model/report.ts';
-import { hasTrait } from '../../problems/findings.ts';
+import { hasFindingTrait } from '../../problems/findings.ts';
 import type { FindingWithoutSeverity } from './finding.ts';
 
 /**
@@ -21,7 +21,7 @@ export function appendNodePressureNote(
   draft: FindingWithoutSeverity,
   node: NodeLoad | null,
 ): FindingWithoutSeverity {
-  if (node === null || !hasTrait(draft.code, 'slowness')) return draft;
+  if (node === null || !hasFindingTrait(draft.code, 'slowness')) return draft;
   const { load, cpus, availableBytes, memoryBytes } = node;
   const toMebibytes = (bytes: number): number => Math.round(bytes / MEBIBYTE);
   const shortages: string[] = [];

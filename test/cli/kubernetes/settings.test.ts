@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseCommand } from '../../../src/cli/kubernetes/settings/command.ts';
 import { parseLines } from '../../../src/cli/kubernetes/settings/lines.ts';
-import type { ServerConfigSetting } from '../../../src/profiles/from-settings.ts';
+import type { ServerConfigSetting } from '../../../src/cli/profiles/from-settings.ts';
 
 function format(settings: readonly ServerConfigSetting[]): string[] {
   return settings.map(({ key, value }) => `${key} -> ${value}`);

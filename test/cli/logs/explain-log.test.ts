@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { diagnosisSchema } from '../../../src/cli/inspection/analyze/schema.ts';
 import { explainUnsupportedInput } from '../../../src/cli/listings/formats.ts';
-import { PROFILES } from '../../../src/profiles/index.ts';
+import { PROFILES_WITH_LOGS } from '../../../src/profiles/logs/index.ts';
 import { createTempFolder, readLogFixture, runDiagnoseWith } from '../inspection/fake-cluster.ts';
 
 function writeTempFile(t: TestContext, text: string): string {
@@ -43,7 +43,7 @@ test("--log does not let one pod's join supersede the error of another pod", asy
 test('--log uses the signatures of a custom profile, and rejects an invalid pattern', async (t) => {
   const writeProfile = (pattern: string) => {
     const signatures = [{ code: 'license', pattern, title: 'a', cause: 'b', remedy: 'c' }];
-    return `--profile-file=${writeTempFile(t, JSON.stringify({ ...PROFILES.get('nats'), logs: { signatures } }))}`;
+    return `--profile-file=${writeTempFile(t, JSON.stringify({ ...PROFILES_WITH_LOGS.get('nats'), logs: { signatures } }))}`;
   };
   assert.deepEqual(await explain(t, 'license expired', writeProfile('expired$')), [1, 'license']);
   const { code, error } = await runDiagnoseWith(['--log=-', writeProfile('(')]);

@@ -8,7 +8,7 @@ import { createLogScanner } from '../../../src/cli/logs/scanner.ts';
 import type { LogRules } from '../../../src/model/log-schema.ts';
 import { createGeneralState } from '../../../src/problems/repair-state.ts';
 import { selectSteps } from '../../../src/problems/select-steps.ts';
-import { PROFILES } from '../../../src/profiles/index.ts';
+import { PROFILES_WITH_LOGS } from '../../../src/profiles/logs/index.ts';
 import { readSignatureSteps } from '../../../src/report/text-remedies.ts';
 import {
   createTempFolder,
@@ -19,7 +19,7 @@ import {
 import { EXAMPLES, SHARED_EXAMPLES } from './signature-examples.ts';
 
 function getRules(profile: string): LogRules {
-  const rules = PROFILES.get(profile)?.logs;
+  const rules = PROFILES_WITH_LOGS.get(profile)?.logs;
   assert.ok(rules, profile);
   return rules;
 }
@@ -39,7 +39,7 @@ test('the log rules of every profile have examples', () => {
   const listPatterns = ({ signatures }: LogRules) =>
     signatures.map(({ pattern }) => pattern).join();
   const covered = Object.keys(EXAMPLES).map(getRules).map(listPatterns);
-  for (const { name, logs } of PROFILES.values()) {
+  for (const { name, logs } of PROFILES_WITH_LOGS.values()) {
     assert.ok(logs === undefined || covered.includes(listPatterns(logs)), name);
   }
 });

@@ -10,12 +10,12 @@ import { readLogLines } from '../../../src/cli/logs/lines.ts';
 import { createLogScanner } from '../../../src/cli/logs/scanner.ts';
 import { REPLACE_PODS } from '../../../src/problems/restart-steps.ts';
 import { VOLUME_REPAIR_HINT } from '../../../src/problems/steps.ts';
-import { PROFILES } from '../../../src/profiles/index.ts';
+import { PROFILES_WITH_LOGS } from '../../../src/profiles/logs/index.ts';
 import { ZOOKEEPER_LOG_RULES } from '../../../src/profiles/logs/zookeeper.ts';
 import { LOG_FIXTURES, readLogFixture } from '../inspection/fake-cluster.ts';
 
 async function scan(chunks: Iterable<Uint8Array>, profile = 'zookeeper') {
-  const rules = PROFILES.get(profile)?.logs;
+  const rules = PROFILES_WITH_LOGS.get(profile)?.logs;
   assert.ok(rules);
   const scanner = createLogScanner(rules);
   await readLogLines(chunks, scanner.push);
@@ -77,7 +77,7 @@ test('each ZooKeeper signature matches a real log, or is listed as not provoked'
 });
 
 const SIGNATURES = [
-  ...new Set([...PROFILES.values()].flatMap(({ logs }) => logs?.signatures ?? [])),
+  ...new Set([...PROFILES_WITH_LOGS.values()].flatMap(({ logs }) => logs?.signatures ?? [])),
 ];
 
 /** These remedies move an empty file, or move files to where the server reads them. */
@@ -103,7 +103,7 @@ test('a remedy that changes a file on the volume says how to reach the volume', 
 });
 
 test('every profile with signatures tracks starting, joining and leaving', () => {
-  for (const { name, logs } of PROFILES.values()) {
+  for (const { name, logs } of PROFILES_WITH_LOGS.values()) {
     if (logs !== undefined) assert.ok(logs.started && logs.joined && logs.left, name);
   }
 });
@@ -213,7 +213,7 @@ test('connection errors are superseded once the member reaches the leader', asyn
 });
 
 test("no remedy takes a NiFi node's flow away, because that can strand its queued data", () => {
-  const signatures = PROFILES.get('nifi')?.logs?.signatures ?? assert.fail();
+  const signatures = PROFILES_WITH_LOGS.get('nifi')?.logs?.signatures ?? assert.fail();
   for (const { code, remedy } of signatures)
     assert.doesNotMatch(remedy, /\b(?:move|remove|rename)\b/i, code);
 });

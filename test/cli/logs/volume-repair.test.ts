@@ -4,7 +4,7 @@ import { advisesChangingData } from '../../../src/cli/inspection/analyze/causes/
 import { createDiagnosedProblem } from '../../../src/cli/inspection/analyze/evaluate-member.ts';
 import type { LogSignature } from '../../../src/model/log-schema.ts';
 import { VOLUME_REPAIR_HINT } from '../../../src/problems/steps.ts';
-import { PROFILES } from '../../../src/profiles/index.ts';
+import { PROFILES_WITH_LOGS } from '../../../src/profiles/logs/index.ts';
 
 function changesData(fields: Pick<LogSignature, 'remedy' | 'changesData'>): boolean {
   const signature = { code: 'custom', pattern: 'x', title: 'x', cause: 'x', ...fields };
@@ -23,7 +23,7 @@ test('a profile that an earlier release printed is recognized by the hint', () =
 });
 
 test('every built-in remedy that repairs a volume has the field', () => {
-  for (const { name, logs } of PROFILES.values()) {
+  for (const { name, logs } of PROFILES_WITH_LOGS.values()) {
     for (const { code, remedy, changesData } of logs?.signatures ?? []) {
       if (remedy.includes(VOLUME_REPAIR_HINT.text))
         assert.equal(changesData, true, `${name} ${code}`);

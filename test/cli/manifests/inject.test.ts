@@ -5,8 +5,8 @@ import {
   PRE_STOP_GRACE_PERIOD_SECONDS,
   SIDECAR_HTTP_PORT,
 } from '../../../src/cli/manifests/sidecar.ts';
+import { DETECTION_RULES } from '../../../src/cli/profiles/detection-rules.ts';
 import { inject } from '../../../src/commands/inject/inject.ts';
-import { DETECTION_RULES } from '../../../src/profiles/index.ts';
 import { getContainer, getStatefulSet, readEnv } from '../../deploy/manifest.ts';
 import { parseManifestText } from '../../deploy/render.ts';
 import { readFixture, runInject } from './fixtures.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { appendFile, readdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { listCauseSteps } from '../../../src/problems/cause-remedies.ts';
+import { listCauseSteps } from '../../../src/cli/problems/cause-remedies.ts';
 import { PROFILES } from '../../../src/profiles/index.ts';
 import { run } from '../../support/programs.ts';
 import { createEnsemble, type Ensemble } from '../harness/ensemble.ts';

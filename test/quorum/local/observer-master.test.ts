@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { readDeclaredPorts } from '../../../src/cli/profiles/from-settings.ts';
 import {
   parseMembersFile,
   resolveConfigFilePorts,
@@ -7,7 +8,6 @@ import {
 import type { Report } from '../../../src/model/report.ts';
 import { createServerStatus, recordServerStatus } from '../../../src/model/server-status.ts';
 import type { Socket } from '../../../src/model/socket.ts';
-import { readDeclaredPorts } from '../../../src/profiles/from-settings.ts';
 import { formatPorts, overridePorts } from '../../../src/profiles/index.ts';
 import { zookeeper } from '../../../src/profiles/zookeeper.ts';
 import { toMemberReport } from '../../../src/quorum/ensemble/view.ts';

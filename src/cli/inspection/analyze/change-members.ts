@@ -1,8 +1,8 @@
 /** Decides which members count as failing and as working if a change is suspected. */
 
 import { getStopRequirements } from '../../../collectors/server/stop-requirements.ts';
-import { hasRole } from '../../../problems/findings.ts';
 import type { ClusterState, PodState } from '../../../problems/repair-state.ts';
+import { hasRole } from '../../problems/causes.ts';
 import type { ChangeHistory } from '../collect/change-history.ts';
 import { isDnsError } from './causes/dns-causes.ts';
 import { findFailedDataServer, isContainerFailing } from './containers.ts';

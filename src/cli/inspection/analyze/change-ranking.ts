@@ -3,10 +3,11 @@
  * strong evidence: it follows a confirmed cause, but precedes suspicions and repairs to the data. A change that
  * only coincides in time ranks below every cause that names a fault, and is a note beside an observed one.
  */
-import { listCauseSteps } from '../../../problems/cause-remedies.ts';
-import { hasRole, hasTrait } from '../../../problems/findings.ts';
+
 import { createStep } from '../../../problems/steps.ts';
 import { joinWithAnd } from '../../../util/pure/lists.ts';
+import { listCauseSteps } from '../../problems/cause-remedies.ts';
+import { hasRole, hasTrait } from '../../problems/causes.ts';
 import { type Change, findChanges } from './causes/change-causes.ts';
 import { advisesChangingData } from './causes/volume-causes.ts';
 import type { ChangeContext } from './change-members.ts';

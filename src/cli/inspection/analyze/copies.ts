@@ -5,7 +5,7 @@ import { needsMajority } from '../../../model/profile.ts';
 import type { Copies } from '../../../problems/repair-state.ts';
 import { getMajority } from '../../../quorum/ensemble/voter-list.ts';
 import { computeMajorityThreshold } from '../../../quorum/members/resolve-members.ts';
-import { needsRebuild } from '../../../report/text-remedies.ts';
+import { needsRebuild } from '../../problems/problem-steps.ts';
 import { lacksVolume } from './causes/event-causes.ts';
 import { findFailedDataServer } from './containers.ts';
 import {

@@ -8,11 +8,11 @@ import type { Report } from '../../../model/report.ts';
 import type { Replication, ServerStatus } from '../../../model/server-status.ts';
 import type { Ensemble, EvaluationSettings } from '../../../model/settings.ts';
 import { formatFourTuple, type Socket } from '../../../model/socket.ts';
-import { getProblemDefinition } from '../../../problems/findings.ts';
 import { leadsQuorum } from '../../../quorum/ensemble/leaders.ts';
 import type { VoterList } from '../../../quorum/ensemble/voter-list.ts';
 import { STATE_BEFORE_FIRST_SCAN } from '../../../quorum/state.ts';
 import { assessMemberHealth } from '../../../report/assess.ts';
+import { getProblemDefinition } from '../../problems/causes.ts';
 import type { ObjectOwner } from '../collect/change-history.ts';
 import type {
   ClientService,

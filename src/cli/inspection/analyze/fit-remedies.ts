@@ -1,6 +1,5 @@
 /** Describes the ensemble's state for `selectSteps`, which then fits the remedy of each cause to it. */
 
-import { getProblemDefinition, hasTrait } from '../../../problems/findings.ts';
 import { listRebuildSteps, RETURN_VOLUMES } from '../../../problems/rebuild.ts';
 import { referToProcedure } from '../../../problems/remedy.ts';
 import type { ClusterState, RollingUpdate } from '../../../problems/repair-state.ts';
@@ -9,6 +8,7 @@ import { createStep, getEffect, type Steps } from '../../../problems/steps.ts';
 import { joinWithAnd } from '../../../util/pure/lists.ts';
 import { formatStatefulSetTarget, quoteShellArgument } from '../../../util/pure/shell.ts';
 import { ROLLING_UPDATE } from '../../kubernetes/stateful-set.ts';
+import { getProblemDefinition, hasTrait } from '../../problems/causes.ts';
 import type { ChangeHistory } from '../collect/change-history.ts';
 import { lacksVolume } from './causes/event-causes.ts';
 import { advisesChangingData } from './causes/volume-causes.ts';

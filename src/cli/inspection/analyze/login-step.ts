@@ -1,7 +1,8 @@
 /** Asks for the servers' status if the first cause says only that the ensemble fails, and not why. */
-import { hasRole } from '../../../problems/findings.ts';
+
 import { createStep } from '../../../problems/steps.ts';
 import { formatNamespaceFlag, quoteShellArgument } from '../../../util/pure/shell.ts';
+import { hasRole } from '../../problems/causes.ts';
 import type { CollectedEnsembleData } from '../collect/collection.ts';
 import type { EvaluatedMember } from './evaluate-member.ts';
 import { isWarningOrCritical } from './ranking.ts';

@@ -2,8 +2,8 @@
 
 import type { EnvoyPortConfig } from '../../../model/evidence.ts';
 import { listPeerPorts, type Profile } from '../../../model/profile.ts';
-import { hasTrait } from '../../../problems/findings.ts';
 import { PROXY_CONFIGURATION_EVIDENCE } from '../../../report/findings/loopback-delivery.ts';
+import { hasTrait } from '../../problems/causes.ts';
 import type { ReportedFinding } from '../collect/sidecar-findings.ts';
 import { listFindingsWithDialedAddresses } from './dialed-addresses.ts';
 import {

@@ -1,6 +1,5 @@
 /** Fits the general advice about a mesh to the resources and the mode that `diagnose` has seen. */
 
-import { listCauseSteps } from '../../../problems/cause-remedies.ts';
 import {
   AMBIENT_TUNNEL_ADVICE,
   AMBIENT_TUNNEL_PORT,
@@ -9,6 +8,7 @@ import {
 import { createStep, type Step } from '../../../problems/steps.ts';
 import { formatNameList } from '../../../util/pure/lists.ts';
 import { ISTIO_ROOT_NAMESPACE } from '../../kubernetes/traffic-resources.ts';
+import { listCauseSteps } from '../../problems/cause-remedies.ts';
 import { createResourceFinding } from '../checks/resource-finding.ts';
 import type { KubernetesResourceProblem, MeshResources } from '../collect/collection.ts';
 import type { AnalysisContext } from './evaluate-member.ts';

@@ -1,6 +1,5 @@
 /** Reduces the remedies of a diagnosis to one plan, because steps for different causes can undo each other. */
 
-import { hasTrait } from '../../../problems/findings.ts';
 import {
   createStep,
   hasAction,
@@ -9,6 +8,7 @@ import {
   mergeNotes,
   type Step,
 } from '../../../problems/steps.ts';
+import { hasTrait } from '../../problems/causes.ts';
 import type { ChangeHistory } from '../collect/change-history.ts';
 import { lacksVolume } from './causes/event-causes.ts';
 import { isQuotedError } from './causes/log-causes.ts';

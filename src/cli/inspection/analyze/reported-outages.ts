@@ -1,7 +1,6 @@
 /** Carries the outages that page into the diagnosis, so that the page and `diagnose` name the same reason. */
 
 import { findRefusal } from '../../../model/server-status.ts';
-import { listCauseSteps } from '../../../problems/cause-remedies.ts';
 import { FINDING_CODES } from '../../../problems/findings.ts';
 import {
   OUTAGE_REASON_DESCRIPTIONS,
@@ -11,6 +10,7 @@ import {
 import type { Steps } from '../../../problems/steps.ts';
 import { SYSTEM_OUTAGE_REMEDIES } from '../../../profiles/outage-remedies.ts';
 import { joinWithAnd } from '../../../util/pure/lists.ts';
+import { listCauseSteps } from '../../problems/cause-remedies.ts';
 import type { ReportedFinding } from '../collect/sidecar-findings.ts';
 import {
   type AnalysisContext,

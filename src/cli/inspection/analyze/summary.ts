@@ -1,5 +1,5 @@
 import { type EnsembleStatusDocument, formatEnsembleHealthLine } from '../../../model/ensemble.ts';
-import { hasTrait } from '../../../problems/findings.ts';
+import { hasTrait } from '../../problems/causes.ts';
 import type { CollectedEnsembleData } from '../collect/collection.ts';
 import { isChange } from './change-ranking.ts';
 import { type EvaluatedMember, isMemberDown } from './evaluate-member.ts';

@@ -2,10 +2,10 @@
 
 import { listPeerPorts } from '../../../model/profile.ts';
 import { type Address, acceptsConnectionsAt, type Socket } from '../../../model/socket.ts';
-import { hasRole } from '../../../problems/findings.ts';
 import { createStep, VOLUME_REPAIR_HINT } from '../../../problems/steps.ts';
 import { joinWithAnd } from '../../../util/pure/lists.ts';
 import { quoteShellArgument } from '../../../util/pure/shell.ts';
+import { hasRole } from '../../problems/causes.ts';
 import {
   type CauseContext,
   type EvaluatedMember,

@@ -1,4 +1,3 @@
-import { listCauseSteps } from '../../../problems/cause-remedies.ts';
 import { joinWithAnd } from '../../../util/pure/lists.ts';
 import {
   computeEvictionAllowance,
@@ -7,6 +6,7 @@ import {
   formatBudgetLimit,
 } from '../../kubernetes/disruption-budget.ts';
 import type { DisruptionBudgetObject } from '../../kubernetes/objects.ts';
+import { listCauseSteps } from '../../problems/cause-remedies.ts';
 import type { ClusterResources } from '../collect/cluster-resources.ts';
 import type { KubernetesResourceProblem } from '../collect/collection.ts';
 import { createResourceFinding } from './resource-finding.ts';

@@ -1,10 +1,10 @@
 import { isIP } from 'node:net';
 import { listPeerPorts } from '../../../model/profile.ts';
-import { listCauseSteps } from '../../../problems/cause-remedies.ts';
 import { createStep } from '../../../problems/steps.ts';
 import { formatNamespaceFlag, quoteShellArgument } from '../../../util/pure/shell.ts';
 import { sanitizeLine } from '../../../util/terminal.ts';
 import { listLongRunningContainers, summarizeContainer } from '../../kubernetes/pods.ts';
+import { listCauseSteps } from '../../problems/cause-remedies.ts';
 import type { ClusterResources } from '../collect/cluster-resources.ts';
 import type { KubernetesResourceProblem } from '../collect/collection.ts';
 import { listSlicesOfService } from '../collect/endpoints.ts';

@@ -1,7 +1,6 @@
 /** Finds members that cannot connect to the others, because Istio requires mutual TLS and they have no proxy. */
 
 import { isPeerPort } from '../../../model/profile.ts';
-import { listCauseSteps } from '../../../problems/cause-remedies.ts';
 import { createStep } from '../../../problems/steps.ts';
 import { joinWithAnd } from '../../../util/pure/lists.ts';
 import { matchesSelector } from '../../kubernetes/label-selector.ts';
@@ -13,6 +12,7 @@ import type {
 } from '../../kubernetes/objects.ts';
 import { buildPodLabels } from '../../kubernetes/stateful-set.ts';
 import { ISTIO_ROOT_NAMESPACE } from '../../kubernetes/traffic-resources.ts';
+import { listCauseSteps } from '../../problems/cause-remedies.ts';
 import type { ClusterResources } from '../collect/cluster-resources.ts';
 import type { KubernetesResourceProblem } from '../collect/collection.ts';
 import { createResourceFinding } from './resource-finding.ts';

@@ -1,6 +1,6 @@
 import { isPeerPort } from '../../../model/profile.ts';
-import { listCauseSteps } from '../../../problems/cause-remedies.ts';
 import { joinWithAnd } from '../../../util/pure/lists.ts';
+import { listCauseSteps } from '../../problems/cause-remedies.ts';
 import type { KubernetesResourceProblem } from '../collect/collection.ts';
 import type { PortDifference } from '../collect/ports-in-use.ts';
 import { createResourceFinding } from './resource-finding.ts';

@@ -1,4 +1,3 @@
-import { KEEP_RUNNING_MEMBERS, listCauseSteps } from '../../../problems/cause-remedies.ts';
 import { createStep } from '../../../problems/steps.ts';
 import { joinWithAnd } from '../../../util/pure/lists.ts';
 import {
@@ -17,6 +16,7 @@ import {
   requiresManualPodReplacement,
   usesOnDeleteStrategy,
 } from '../../kubernetes/stateful-set.ts';
+import { KEEP_RUNNING_MEMBERS, listCauseSteps } from '../../problems/cause-remedies.ts';
 import type { ClusterResources } from '../collect/cluster-resources.ts';
 import type { CollectedEnsembleData, KubernetesResourceProblem } from '../collect/collection.ts';
 import { collectOrReportGap } from '../collect/gaps.ts';

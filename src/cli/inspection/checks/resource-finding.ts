@@ -1,6 +1,6 @@
-import { getProblemDefinition } from '../../../problems/findings.ts';
 import { describeRemedy } from '../../../problems/select-steps.ts';
 import type { Steps } from '../../../problems/steps.ts';
+import { getProblemDefinition } from '../../problems/causes.ts';
 import type { KubernetesResourceProblem } from '../collect/collection.ts';
 
 /**

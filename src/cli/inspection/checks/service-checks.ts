@@ -1,7 +1,5 @@
 import { isPeerPort, type Profile } from '../../../model/profile.ts';
-import { listCauseSteps } from '../../../problems/cause-remedies.ts';
 import { createStep } from '../../../problems/steps.ts';
-import { hasServiceLookupInImage } from '../../../profiles/detect.ts';
 import { joinWithAnd } from '../../../util/pure/lists.ts';
 import { formatNamespaceFlag, quoteShellArgument } from '../../../util/pure/shell.ts';
 import { sanitizeLine } from '../../../util/terminal.ts';
@@ -15,6 +13,8 @@ import type {
 } from '../../kubernetes/objects.ts';
 import { listLongRunningContainers, summarizeContainer } from '../../kubernetes/pods.ts';
 import { POD_NAME_LABEL } from '../../kubernetes/stateful-set.ts';
+import { listCauseSteps } from '../../problems/cause-remedies.ts';
+import { hasServiceLookupInImage } from '../../profiles/containers.ts';
 import type { ClusterResources } from '../collect/cluster-resources.ts';
 import {
   type ClientService,

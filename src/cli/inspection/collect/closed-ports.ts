@@ -4,7 +4,6 @@
  */
 import type { MeshKind } from '../../../model/link.ts';
 import { isPeerPort, type Profile } from '../../../model/profile.ts';
-import { ADMIN_PORT_BY_MESH_CONTAINER } from '../../../profiles/detect.ts';
 import { sanitizeLine } from '../../../util/terminal.ts';
 import { getObjects, type Kubectl, type KubectlGetFailure } from '../../kubernetes/kubectl.ts';
 import { hasIstioProxy } from '../../kubernetes/mesh-redirection.ts';
@@ -22,6 +21,7 @@ import type { PodObject } from '../../kubernetes/objects.ts';
 import { listLongRunningContainers } from '../../kubernetes/pods.ts';
 import type { PodConnection, PolicyVerdict } from '../../kubernetes/policy-match.ts';
 import { listPodPairs, predictReplacements } from '../../kubernetes/replacements.ts';
+import { ADMIN_PORT_BY_MESH_CONTAINER } from '../../profiles/containers.ts';
 import { listNames } from './ambient-policies.ts';
 import {
   type ClientListener,

@@ -1,7 +1,6 @@
 /** Opens a new TCP connection from one pod to another with `kubectl exec`, and closes it without sending data. */
 import { isIP } from 'node:net';
 import type { PortState } from '../../../collectors/port-test.ts';
-import { ADMIN_PORT_BY_MESH_CONTAINER } from '../../../profiles/detect.ts';
 import {
   DEFAULT_KUBECTL_LIMITS,
   type Kubectl,
@@ -10,6 +9,7 @@ import {
 import { findProxyBypass } from '../../kubernetes/mesh-redirection.ts';
 import { isQuorumProbeContainer, listLongRunningContainers } from '../../kubernetes/pods.ts';
 import type { PodConnection } from '../../kubernetes/policy-match.ts';
+import { ADMIN_PORT_BY_MESH_CONTAINER } from '../../profiles/containers.ts';
 import { NODE_COMMAND } from './read-pod.ts';
 
 export type ConnectionResult =

@@ -7,21 +7,16 @@ import {
 } from '../../../config/values.ts';
 import type { Profile } from '../../../model/profile.ts';
 import {
-  ADMIN_PORT_BY_MESH_CONTAINER,
-  type ContainerSummary,
-  detectSystemFromContainers,
-  detectSystemFromListeningPorts,
-  isContainerRunningDataServer,
-  isContainerRunningSystem,
-  KNOWN_SYSTEM_PORTS,
-} from '../../../profiles/detect.ts';
-import { readDeclaredPorts } from '../../../profiles/from-settings.ts';
-import {
   formatPorts,
   overridePorts,
   type PortOverride,
   PROFILES,
 } from '../../../profiles/index.ts';
+import {
+  detectSystemFromListeningPorts,
+  KNOWN_SYSTEM_PORTS,
+} from '../../../profiles/listening-ports.ts';
+import { addBuiltInLogRules } from '../../../profiles/logs/index.ts';
 import type { ContainerObject, PodObject } from '../../kubernetes/objects.ts';
 import {
   isQuorumProbeContainer,
@@ -31,6 +26,14 @@ import {
 } from '../../kubernetes/pods.ts';
 import { readServerSettings } from '../../kubernetes/server-settings.ts';
 import { selectUsedConfigMaps } from '../../kubernetes/used-config-maps.ts';
+import {
+  ADMIN_PORT_BY_MESH_CONTAINER,
+  type ContainerSummary,
+  detectSystemFromContainers,
+  isContainerRunningDataServer,
+  isContainerRunningSystem,
+} from '../../profiles/containers.ts';
+import { readDeclaredPorts } from '../../profiles/from-settings.ts';
 import type { DetectionOverrides } from '../request.ts';
 import type { DetectedProfile, PodProcSnapshot } from './collection.ts';
 import { type ConfiguredPodSpec, type EnsembleKubernetesObjects, listPodSpecs } from './locate.ts';
@@ -191,8 +194,9 @@ export function resolveProfile(detected: DetectedProfile, overrides: DetectionOv
       `cannot detect which system the pods run: ${detected.reason}; set --profile`,
     );
   }
-  const profile =
+  const chosen =
     overrides.profile ?? getBuiltInProfile(detected.kind === 'known' ? detected.name : '');
+  const profile = addBuiltInLogRules(chosen);
   const isDetected = detected.kind === 'known' && detected.name === profile.name;
   const own =
     isDetected && detected.ports !== undefined

@@ -1,15 +1,5 @@
 import { listDataServerPorts } from '../../../collectors/server/stop-requirements.ts';
 import { listClientPorts, type Profile } from '../../../model/profile.ts';
-import {
-  ADMIN_PORT_BY_MESH_CONTAINER,
-  isContainerRunningDataServer,
-  isContainerRunningSystem,
-} from '../../../profiles/detect.ts';
-import {
-  declaresQuorumTls,
-  readDeclaredVoters,
-  readDeclaredWeights,
-} from '../../../profiles/from-settings.ts';
 import { quoteUntrustedLine } from '../../../util/secrets.ts';
 import { sanitizeLine } from '../../../util/terminal.ts';
 import type { ContainerObject, PodObject } from '../../kubernetes/objects.ts';
@@ -21,6 +11,16 @@ import {
 } from '../../kubernetes/pods.ts';
 import { readServerSettings } from '../../kubernetes/server-settings.ts';
 import { REVISION_LABEL } from '../../kubernetes/stateful-set.ts';
+import {
+  ADMIN_PORT_BY_MESH_CONTAINER,
+  isContainerRunningDataServer,
+  isContainerRunningSystem,
+} from '../../profiles/containers.ts';
+import {
+  declaresQuorumTls,
+  readDeclaredVoters,
+  readDeclaredWeights,
+} from '../../profiles/from-settings.ts';
 import { findAdmittedSidecar, measureSidecarRequests } from './admitted-sidecar.ts';
 import type {
   CollectedPod,

@@ -1,6 +1,6 @@
 import type { Finding } from '../../../model/report.ts';
 import { groupFindingsByCause, SYMPTOMS_HEADING } from '../../../problems/finding-groups.ts';
-import { hasTrait } from '../../../problems/findings.ts';
+import { hasFindingTrait } from '../../../problems/findings.ts';
 import { canReadSockets } from '../../health.ts';
 import { renderOmittedItemsNote, renderTextWithInlineCode } from '../components.ts';
 import { listDisplayedMembers } from '../displayed-members.ts';
@@ -64,7 +64,7 @@ function renderDetails(
   { report, runbookUrl }: PageState,
 ): Markup {
   // The severity of an outage is reduced only to delay alerts, so `info` would contradict the verdict.
-  const isReduced = severity === 'info' && hasTrait(code, 'normal-in-election');
+  const isReduced = severity === 'info' && hasFindingTrait(code, 'normal-in-election');
   const rating = isReduced
     ? markup`<span class="muted">expected during a start or an election</span>`
     : markup`<span class="badge ${severity}">${severity}</span> <span class="muted">${certainty}</span>`;

@@ -3,12 +3,14 @@ import { test } from 'node:test';
 import { isChange } from '../../../../src/cli/inspection/analyze/change-ranking.ts';
 import type { ChangeHistory } from '../../../../src/cli/inspection/collect/change-history.ts';
 import type { CollectedPod } from '../../../../src/cli/inspection/collect/collection.ts';
-import { PROFILES } from '../../../../src/profiles/index.ts';
+import { PROFILES_WITH_LOGS } from '../../../../src/profiles/logs/index.ts';
 import { diagnoseSaved } from './saved-diagnosis.ts';
 
 /** Replaces the logged error of zk-2, which is the failing pod. */
 function logError(code: string, line = 'an error') {
-  const signature = PROFILES.get('zookeeper')?.logs?.signatures.find((one) => one.code === code);
+  const signature = PROFILES_WITH_LOGS.get('zookeeper')?.logs?.signatures.find(
+    (one) => one.code === code,
+  );
   assert.ok(signature);
   return (pod: CollectedPod): CollectedPod =>
     pod.facts.name === 'zk-2'

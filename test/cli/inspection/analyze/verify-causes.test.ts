@@ -18,7 +18,7 @@ import {
   needsAnotherComparison,
   rememberInspection,
 } from '../../../../src/cli/rollout/memory.ts';
-import { zookeeper } from '../../../../src/profiles/zookeeper.ts';
+import { ZOOKEEPER_LOG_RULES } from '../../../../src/profiles/logs/zookeeper.ts';
 import { ADDRESSES } from '../../../commands/scan/captures.ts';
 import {
   pod as createPod,
@@ -111,7 +111,7 @@ test('a rollout sees which members would change their ports after a swap', async
 });
 
 function addLoggedError(pod: CollectedPod, code: string): CollectedPod {
-  const signature = zookeeper.logs?.signatures.find((one) => one.code === code);
+  const signature = ZOOKEEPER_LOG_RULES.signatures.find((one) => one.code === code);
   assert.ok(signature);
   return { ...pod, log: pod.log && { ...pod.log, match: { signature, lines: ['error'] } } };
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createLogScanner } from '../../../../src/cli/logs/scanner.ts';
-import { PROFILES } from '../../../../src/profiles/index.ts';
+import { PROFILES_WITH_LOGS } from '../../../../src/profiles/logs/index.ts';
 import { eventually } from '../../../support/eventually.ts';
 import type { Place } from '../../harness/system.ts';
 
@@ -11,7 +11,7 @@ export function waitForLoggedRemedy(
   { directory }: Place,
   { profile, logName, code }: Readonly<Record<'profile' | 'logName' | 'code', string>>,
 ): Promise<string> {
-  const rules = PROFILES.get(profile)?.logs ?? assert.fail(`${profile} has no log rules`);
+  const rules = PROFILES_WITH_LOGS.get(profile)?.logs ?? assert.fail(`${profile} has no log rules`);
   return eventually({
     what: `${logName} shows ${code}`,
     withinMs: 300_000,

@@ -1,9 +1,9 @@
 /** Compares the endpoints of the client Services with the members and their listeners. */
 
 import { listPeerPorts } from '../../../../model/profile.ts';
-import { listCauseSteps } from '../../../../problems/cause-remedies.ts';
 import { joinWithAnd } from '../../../../util/pure/lists.ts';
 import { quoteShellArgument } from '../../../../util/pure/shell.ts';
+import { listCauseSteps } from '../../../problems/cause-remedies.ts';
 import type { ClientService } from '../../collect/collection.ts';
 import {
   type AnalysisContext,

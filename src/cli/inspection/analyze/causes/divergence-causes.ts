@@ -13,9 +13,9 @@ import {
   buildDivergenceFinding,
   describeDigestMismatch,
 } from '../../../../report/findings/divergence.ts';
-import { readProblemSteps } from '../../../../report/text-remedies.ts';
 import { findMostFrequent } from '../../../../util/pure/collections.ts';
 import { joinWithAnd } from '../../../../util/pure/lists.ts';
+import { readProblemSteps } from '../../../problems/problem-steps.ts';
 import {
   type AnalysisContext,
   createDiagnosedProblem,

@@ -1,8 +1,8 @@
 /** Finds out why the members cannot resolve each other's names. */
 
-import { listCauseSteps } from '../../../../problems/cause-remedies.ts';
 import { createStep } from '../../../../problems/steps.ts';
 import { joinWithAnd } from '../../../../util/pure/lists.ts';
+import { listCauseSteps } from '../../../problems/cause-remedies.ts';
 import type { ChangeHistory } from '../../collect/change-history.ts';
 import {
   type CauseContext,

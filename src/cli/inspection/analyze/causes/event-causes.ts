@@ -1,5 +1,5 @@
-import { listCauseSteps } from '../../../../problems/cause-remedies.ts';
 import { createStep } from '../../../../problems/steps.ts';
+import { listCauseSteps } from '../../../problems/cause-remedies.ts';
 import type { ContainerState, PodFailureDetails } from '../../collect/collection.ts';
 import {
   type EvaluatedMember,

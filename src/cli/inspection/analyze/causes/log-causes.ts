@@ -1,4 +1,3 @@
-import { listCauseSteps } from '../../../../problems/cause-remedies.ts';
 import { createStep } from '../../../../problems/steps.ts';
 import { groupBy } from '../../../../util/pure/collections.ts';
 import { findLevel, isRoutineLevel } from '../../../logs/line-kinds.ts';
@@ -13,6 +12,7 @@ import {
   isSetupScriptLine,
 } from '../../../logs/start-errors.ts';
 import { isExitMessage, removeNumbers } from '../../../logs/tail.ts';
+import { listCauseSteps } from '../../../problems/cause-remedies.ts';
 import type { ContainerState } from '../../collect/collection.ts';
 import { hasExitedWithError } from '../containers.ts';
 import {

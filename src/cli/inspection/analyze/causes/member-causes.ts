@@ -1,11 +1,11 @@
-import { listCauseSteps } from '../../../../problems/cause-remedies.ts';
 import { createStep } from '../../../../problems/steps.ts';
 import { SYSTEM_OUTAGE_REMEDIES } from '../../../../profiles/outage-remedies.ts';
 import { formatSockets } from '../../../../report/format.ts';
-import { readProblemSteps } from '../../../../report/text-remedies.ts';
 import { groupBy } from '../../../../util/pure/collections.ts';
 import { joinWithAnd } from '../../../../util/pure/lists.ts';
 import { quoteShellArgument } from '../../../../util/pure/shell.ts';
+import { listCauseSteps } from '../../../problems/cause-remedies.ts';
+import { readProblemSteps } from '../../../problems/problem-steps.ts';
 import {
   type AnalysisContext,
   createDiagnosedProblem,

@@ -1,5 +1,4 @@
 import { getQuorumPort } from '../../../../model/profile.ts';
-import { listCauseSteps, RESTORE_VOTER_LIST } from '../../../../problems/cause-remedies.ts';
 import { formatPodDeletion } from '../../../../problems/restart-steps.ts';
 import { addRequirement, createStep } from '../../../../problems/steps.ts';
 import {
@@ -9,6 +8,7 @@ import {
 import { computeMajorityThreshold } from '../../../../quorum/members/resolve-members.ts';
 import { groupBy } from '../../../../util/pure/collections.ts';
 import { joinWithAnd } from '../../../../util/pure/lists.ts';
+import { listCauseSteps, RESTORE_VOTER_LIST } from '../../../problems/cause-remedies.ts';
 import { formatVoters, includesMember, type MemberList } from '../../collect/member-lists.ts';
 import {
   type AnalysisContext,

@@ -1,4 +1,3 @@
-import { listCauseSteps } from '../../../../problems/cause-remedies.ts';
 import { formatFindingRemedy } from '../../../../problems/finding-remedies.ts';
 import { createStep } from '../../../../problems/steps.ts';
 import {
@@ -9,6 +8,7 @@ import {
 import { explainPartition } from '../../../../report/findings/ensemble.ts';
 import { joinWithAnd } from '../../../../util/pure/lists.ts';
 import { describeOtherMembers } from '../../../../util/terminal.ts';
+import { listCauseSteps } from '../../../problems/cause-remedies.ts';
 import {
   type AnalysisContext,
   createDiagnosedProblem,

@@ -1,8 +1,8 @@
 import { isReadable } from '../../../../model/server-status.ts';
-import { listCauseSteps } from '../../../../problems/cause-remedies.ts';
 import { createStep } from '../../../../problems/steps.ts';
 import { joinWithAnd } from '../../../../util/pure/lists.ts';
 import { formatNamespaceFlag, quoteShellArgument } from '../../../../util/pure/shell.ts';
+import { listCauseSteps } from '../../../problems/cause-remedies.ts';
 import type { ContainerState } from '../../collect/collection.ts';
 import { describeContainerState, findFailedDataServer, isContainerFailing } from '../containers.ts';
 import {

@@ -1,6 +1,5 @@
 /** Finds the failures that the admission policy of `inject --policy` causes itself. */
 
-import { listCauseSteps } from '../../../../problems/cause-remedies.ts';
 import {
   formatPolicyCommand,
   formatPolicyName,
@@ -10,6 +9,7 @@ import {
 import type { Severity } from '../../../../problems/severity.ts';
 import { createStep } from '../../../../problems/steps.ts';
 import { joinWithAnd } from '../../../../util/pure/lists.ts';
+import { listCauseSteps } from '../../../problems/cause-remedies.ts';
 import type { CollectedEnsembleData } from '../../collect/collection.ts';
 import {
   type AnalysisContext,

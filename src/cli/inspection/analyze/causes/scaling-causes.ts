@@ -1,10 +1,10 @@
 /** Finds a StatefulSet whose replicas were changed without the servers' voter list. */
 
 import { getFirstDnsLabel } from '../../../../model/member-names.ts';
-import { listCauseSteps } from '../../../../problems/cause-remedies.ts';
 import { createStep, type Step } from '../../../../problems/steps.ts';
 import { joinWithAnd } from '../../../../util/pure/lists.ts';
 import { formatNamespaceFlag, quoteShellArgument } from '../../../../util/pure/shell.ts';
+import { listCauseSteps } from '../../../problems/cause-remedies.ts';
 import type { CollectedPod } from '../../collect/collection.ts';
 import { formatVoters, includesMember } from '../../collect/member-lists.ts';
 import { hasExitedWithError } from '../containers.ts';

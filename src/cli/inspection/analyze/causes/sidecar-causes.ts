@@ -2,8 +2,8 @@ import {
   explainUnreachableSidecars,
   UNREACHABLE_SIDECARS_IMPACT,
 } from '../../../../report/findings/peer-sidecars.ts';
-import { readProblemSteps } from '../../../../report/text-remedies.ts';
 import { joinWithAnd } from '../../../../util/pure/lists.ts';
+import { readProblemSteps } from '../../../problems/problem-steps.ts';
 import {
   type AnalysisContext,
   createDiagnosedProblem,

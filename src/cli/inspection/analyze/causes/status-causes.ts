@@ -1,12 +1,7 @@
 /** Finds the causes that the servers' own status shows, and that their sockets cannot show. */
 
-import { listCauseSteps } from '../../../../problems/cause-remedies.ts';
 import { formatFindingRemedy } from '../../../../problems/finding-remedies.ts';
 import { createStep } from '../../../../problems/steps.ts';
-import {
-  listShardReplacementSteps,
-  RESTORE_LOST_SHARDS,
-} from '../../../../profiles/redis-cluster.ts';
 import {
   areRivalWriters,
   findRivalWriters,
@@ -18,6 +13,8 @@ import {
   classifyLoneWriter,
 } from '../../../../report/findings/multiple-writers.ts';
 import { joinWithAnd } from '../../../../util/pure/lists.ts';
+import { listCauseSteps } from '../../../problems/cause-remedies.ts';
+import { listShardReplacementSteps, RESTORE_LOST_SHARDS } from '../../../profiles/redis-shards.ts';
 import {
   type AnalysisContext,
   type CauseContext,

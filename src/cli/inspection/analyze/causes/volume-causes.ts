@@ -1,11 +1,11 @@
 /** Finds members that store their data in the same folder. */
 
 import type { Profile } from '../../../../model/profile.ts';
-import { listCauseSteps } from '../../../../problems/cause-remedies.ts';
-import { hasTrait } from '../../../../problems/findings.ts';
 import { changesData } from '../../../../report/text-remedies.ts';
 import { groupBy } from '../../../../util/pure/collections.ts';
 import { joinWithAnd } from '../../../../util/pure/lists.ts';
+import { listCauseSteps } from '../../../problems/cause-remedies.ts';
+import { hasTrait } from '../../../problems/causes.ts';
 import { type CauseContext, createDiagnosedProblem, isFailing } from '../evaluate-member.ts';
 import type { DiagnosedProblem } from '../schema.ts';
 

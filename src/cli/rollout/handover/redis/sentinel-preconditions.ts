@@ -7,10 +7,10 @@ import {
   readInfoField,
   readMapValue,
 } from '../../../../collectors/redis/resp.ts';
-import { MIN_DOWN_AFTER_MS } from '../../../../profiles/redis-sentinel.ts';
 import { joinWithAnd } from '../../../../util/pure/lists.ts';
 import { quoteShellArgument } from '../../../../util/pure/shell.ts';
 import { sanitizeLine } from '../../../../util/terminal.ts';
+import { MIN_DOWN_AFTER_MS } from '../../../profiles/detection-rules.ts';
 import { formatRefusalRemedy } from '../../refusal-remedies.ts';
 import type { HandoverObstacle } from '../procedure.ts';
 import {

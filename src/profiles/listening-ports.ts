@@ -1,132 +1,7 @@
 import { getPortSpec, type Profile } from '../model/profile.ts';
 import type { Socket } from '../model/socket.ts';
-import { DETECTION_RULES, overridePorts, type PortOverride, PROFILES } from './index.ts';
-import type { ContainerMatcher } from './system.ts';
-
-/**
- * Maps the container names of service mesh proxies to their admin ports. The port is null if
- * quorum-probe cannot query that proxy.
- */
-export const ADMIN_PORT_BY_MESH_CONTAINER: ReadonlyMap<string, number | null> = new Map([
-  ['istio-proxy', 15_000],
-  ['linkerd-proxy', null],
-  ['kuma-sidecar', 9_901],
-  ['consul-dataplane', null],
-  ['envoy-sidecar', null],
-]);
-
-/**
- * The fields of a container spec that are used to detect which clustered system, such as etcd, it
- * runs.
- */
-export interface ContainerSummary {
-  readonly name: string;
-  readonly image: string;
-  /** The command, the arguments and the environment as `NAME=value`, one per line. */
-  readonly text: string;
-  readonly ports: readonly number[];
-}
-
-type SystemDetectionFromContainers =
-  /**
-   * Exactly one system matches. `by` tells the user what identified it, such as `image etcd:3.5`.
-   */
-  | {
-      readonly kind: 'known';
-      readonly profile: string;
-      readonly by: string;
-      readonly isImageMatch: boolean;
-    }
-  | { readonly kind: 'unknown' }
-  /**
-   * The containers match more than one clustered system, so the user must choose with `--profile`.
-   */
-  | { readonly kind: 'several'; readonly profiles: readonly string[] };
-
-/**
- * Detects which clustered system, such as etcd, a pod runs. Images and commands take precedence
- * over container ports.
- */
-export function detectSystemFromContainers(
-  containers: readonly ContainerSummary[],
-): SystemDetectionFromContainers {
-  const found = containers.flatMap((container) =>
-    [...DETECTION_RULES].flatMap(([profile, { containers: matchers }]) =>
-      matchers
-        .filter((matcher) => matchesContainer(matcher, container))
-        .map((matcher) => ({ profile, matcher, container })),
-    ),
-  );
-  const explicit = found.filter(
-    ({ matcher }) => matcher.image !== undefined || matcher.text !== undefined,
-  );
-  const best = explicit.length > 0 ? explicit : found;
-  const profiles = [...new Set(best.map(({ profile }) => profile))];
-  const [first] = best;
-  if (first === undefined) return { kind: 'unknown' };
-  if (profiles.length > 1) return { kind: 'several', profiles };
-  return {
-    kind: 'known',
-    profile: first.profile,
-    by: describeMatch(first.matcher, first.container),
-    isImageMatch: first.matcher.image !== undefined,
-  };
-}
-
-/** Returns true if the container runs the clustered system named by `profile`, such as `etcd`. */
-export function isContainerRunningSystem(profile: string, container: ContainerSummary): boolean {
-  return (
-    DETECTION_RULES.get(profile)?.containers.some((matcher) =>
-      matchesContainer(matcher, container),
-    ) === true
-  );
-}
-
-/** Returns true if the container runs the system's program, in whichever mode it is configured. */
-export function isContainerRunningProgram(profile: string, container: ContainerSummary): boolean {
-  const matchers = DETECTION_RULES.get(profile)?.program ?? [];
-  return matchers.some((matcher) => matchesContainer(matcher, container));
-}
-
-/** Returns true if the container runs the second server that the system's pods can have. */
-export function isContainerRunningDataServer(
-  profile: string,
-  container: ContainerSummary,
-): boolean {
-  return Object.values(DETECTION_RULES.get(profile)?.ports ?? {}).some(({ neighbor = [] }) =>
-    neighbor.some((matcher) => matchesContainer(matcher, container)),
-  );
-}
-
-/** Returns true if the image's start script is known to need a Service that hides unready pods. */
-export function hasServiceLookupInImage({ image, text }: ContainerSummary): boolean {
-  return [...DETECTION_RULES.values()].some(
-    ({ serviceLookup }) => serviceLookup?.image.test(image) || serviceLookup?.text.test(text),
-  );
-}
-
-export function matchesContainer(
-  { image, text, ports }: ContainerMatcher,
-  container: ContainerSummary,
-): boolean {
-  return (
-    (image === undefined || image.test(parseImageName(container.image))) &&
-    (text === undefined || text.test(container.text)) &&
-    (ports === undefined || ports.every((port) => container.ports.includes(port)))
-  );
-}
-
-function describeMatch(matcher: ContainerMatcher, { name, image }: ContainerSummary): string {
-  if (matcher.image !== undefined) return `image ${image}`;
-  if (matcher.text !== undefined) return `the command of container ${name}`;
-  return `ports ${matcher.ports?.join(' and ')} of container ${name}`;
-}
-
-/** Extracts `name` from `registry.example.com/path/bitnami-name:1.2@sha256:…`. */
-function parseImageName(image: string): string {
-  const last = image.split('@')[0]?.split('/').at(-1) ?? '';
-  return last.replace(/^bitnami-|:.*$/g, '');
-}
+import { overridePorts, type PortOverride, PROFILES } from './index.ts';
+import { LISTENING_RULES } from './listening-rules.ts';
 
 /** The address and owner of a listening socket, which are used to detect the clustered system. */
 export type Listener = Pick<Socket, 'local' | 'owner'>;
@@ -163,7 +38,7 @@ export const MAX_LISTENING_SOCKETS_FOR_DETECTION = 4_096;
  */
 export const KNOWN_SYSTEM_PORTS: readonly number[] = [
   ...[...PROFILES.values()].flatMap(({ ports }) => ports.flatMap((spec) => spec.ports)),
-  ...[...DETECTION_RULES.values()].flatMap(({ listening, distributions = [] }) => [
+  ...[...LISTENING_RULES.values()].flatMap(({ listening, distributions = [] }) => [
     ...listening.flat(),
     ...distributions.flatMap(({ ports, detectedBy }) =>
       [...Object.values(ports), ...detectedBy].flat(),
@@ -187,7 +62,7 @@ interface PortSignature {
 
 function listSignatures(profile: Profile, hasDefaultPorts: boolean): PortSignature[] {
   const { name } = profile;
-  const { listening = [], distributions = [] } = DETECTION_RULES.get(name) ?? {};
+  const { listening = [], distributions = [] } = LISTENING_RULES.get(name) ?? {};
   const resolvePorts = (signatures: typeof listening) =>
     signatures.map((signature) =>
       signature.map((entry) =>

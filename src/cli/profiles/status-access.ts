@@ -1,4 +1,4 @@
-import type { ContainerSummary } from './detect.ts';
+import type { ContainerSummary } from './containers.ts';
 import { listPeerListeners, type ServerConfigSetting } from './from-settings.ts';
 
 /** What the probe needs in order to read a server's status. */

@@ -1,7 +1,8 @@
-import type { ProblemDefinition } from './problem.ts';
+import { FINDING_CODES } from '../../problems/findings.ts';
+import type { ProblemDefinition, ProblemRole, ProblemTrait } from '../../problems/problem.ts';
 
 /** The problems that only `diagnose` finds. `cli/inspection/analyze/ranking.ts` decides their order. */
-export const CAUSE_CODES: readonly ProblemDefinition[] = [
+const CAUSE_CODES: readonly ProblemDefinition[] = [
   {
     code: 'split-brain',
     severity: 'critical',
@@ -122,3 +123,25 @@ export const CAUSE_CODES: readonly ProblemDefinition[] = [
   { code: 'quorum-on-one-node', severity: 'info', role: 'cause' },
   { code: 'quorum-in-one-zone', severity: 'info', role: 'cause' },
 ];
+
+/** The definitions by the chapter of RUNBOOK.md that contains their sections. */
+export const PROBLEMS_BY_RUNBOOK_CHAPTER = { Findings: FINDING_CODES, Causes: CAUSE_CODES };
+
+const PROBLEMS: ReadonlyMap<string, ProblemDefinition> = new Map(
+  Object.values(PROBLEMS_BY_RUNBOOK_CHAPTER)
+    .flat()
+    .map((problem) => [problem.code, problem]),
+);
+
+/** A code that is not in the table comes from a log signature or a newer sidecar, and counts as a cause. */
+export function getProblemDefinition(code: string): ProblemDefinition {
+  return PROBLEMS.get(code) ?? { code, severity: 'critical', role: 'cause' };
+}
+
+export function hasRole(code: string, ...roles: readonly ProblemRole[]): boolean {
+  return roles.includes(getProblemDefinition(code).role);
+}
+
+export function hasTrait(code: string, trait: ProblemTrait): boolean {
+  return getProblemDefinition(code).traits?.includes(trait) ?? false;
+}

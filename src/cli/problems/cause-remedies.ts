@@ -3,7 +3,7 @@
  * adds to it, or replaces it, only if its evidence allows a more specific step.
  */
 
-import type { RemedyValues } from './remedy.ts';
+import type { RemedyValues } from '../../problems/remedy.ts';
 import {
   addRequirement,
   createStep,
@@ -11,7 +11,7 @@ import {
   type Step,
   type StepAction,
   type Steps,
-} from './steps.ts';
+} from '../../problems/steps.ts';
 
 const CHECK_NETWORK = createStep(
   'check',

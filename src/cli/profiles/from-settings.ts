@@ -1,9 +1,10 @@
-import { listConfigurablePorts, type Profile } from '../model/profile.ts';
-import type { VoterWeight } from '../model/vote-weights.ts';
-import { groupBy } from '../util/pure/collections.ts';
-import { type ContainerSummary, matchesContainer } from './detect.ts';
-import { DETECTION_RULES, type PortOverride } from './index.ts';
-import type { DetectionRules } from './system.ts';
+import { listConfigurablePorts, type Profile } from '../../model/profile.ts';
+import type { VoterWeight } from '../../model/vote-weights.ts';
+import type { PortOverride } from '../../profiles/index.ts';
+import { groupBy } from '../../util/pure/collections.ts';
+import { type ContainerSummary, matchesContainer } from './containers.ts';
+import { DETECTION_RULES } from './detection-rules.ts';
+import type { DetectionRules } from './detection-types.ts';
 
 /**
  * A server setting from an environment variable, an argument or a configuration file. The key is
@@ -20,7 +21,7 @@ export interface ServerConfigSetting {
 }
 
 function getDetectionRules(profile: string): DetectionRules {
-  return DETECTION_RULES.get(profile) ?? { listening: [], containers: [], ports: {} };
+  return DETECTION_RULES.get(profile) ?? { containers: [], ports: {} };
 }
 
 /** A port as a container declares it. */
