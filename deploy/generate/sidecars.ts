@@ -16,13 +16,9 @@ import {
   type SidecarPlan,
   STATEFULSET_READINESS_SETTINGS,
 } from '../../src/cli/manifests/sidecar.ts';
-import { buildDefaultSourceVariables } from '../../src/config/default-sources.ts';
 import { readPackageVersion } from '../../src/util/version.ts';
 
-/**
- * The Service and replicas are placeholders, which the component's `replacements` fill in. The plan names
- * no release, because an overlay can pin the image to any of them.
- */
+/** The Service and replicas are placeholders, which the component's `replacements` fill in. */
 const COMPONENT_PLAN: SidecarPlan = {
   image: `quorum-probe:${readPackageVersion()}`,
   profile: 'zookeeper',
@@ -45,9 +41,7 @@ const HELM_PLAN: SidecarPlan = { ...COMPONENT_PLAN, service: 'zookeeper-headless
 /** The gate and the hold keep the whole list in one variable, so that an overlay can replace it. */
 const ASK_ALL_SOURCES: readonly Json[] = [
   { name: 'QUORUM_PROBE_ASK', value: 'server,peers,envoy' },
-  ...Object.keys(buildDefaultSourceVariables(''))
-    .filter((name) => name !== 'QUORUM_PROBE_ASK')
-    .map((name) => ({ name, $patch: 'delete' })),
+  { name: 'QUORUM_PROBE_ALSO_ASK', $patch: 'delete' },
 ];
 
 /** Returns the generated files by their path below `deploy/`. */

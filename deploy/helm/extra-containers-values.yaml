@@ -31,12 +31,6 @@ extraContainers:
       - name: QUORUM_PROBE_REPLICAS
         value: "3"
       - name: QUORUM_PROBE_ALSO_ASK
-        value: " "
-      - name: SIDECAR_INHERITED_ASK
-        value: $(QUORUM_PROBE_ASK)
-      - name: QUORUM_PROBE_ASK
-        value: " "
-      - name: SIDECAR_DEFAULT_ASK
         value: envoy
     startupProbe:
       tcpSocket:

@@ -460,9 +460,6 @@ export const INJECT_OPTIONS = {
   image: defineOption('image', createScalarOptionType(parseImageReference, 'IMAGE'), {
     help: 'The container image of the sidecar. The default is quorum-probe, tagged with the version of this CLI.',
   }),
-  imageRelease: defineOption('image-release', createScalarOptionType(String, 'VERSION'), {
-    help: "The release of quorum-probe that the image contains. inject writes only what that release understands. By default, the release is read from the image's tag, so set this for a digest or a tag of your own.",
-  }),
   gate: defineFlag('gate', {
     help: "Add a readinessProbe that makes the pod's readiness depend on the quorum. By default the sidecar only monitors the quorum.",
   }),

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { buildDefaultSourceVariables } from '../../src/config/default-sources.ts';
 import { readEnvironment } from '../../src/config/sources.ts';
 import { invoke } from './invocation.ts';
 
@@ -65,7 +64,7 @@ test('ignores empty variables and variables without the prefix', () => {
 });
 
 test("only a manifest's default without a login makes the status request optional", async () => {
-  const defaults = buildDefaultSourceVariables('server,envoy');
+  const defaults = { QUORUM_PROBE_ALSO_ASK: 'server,envoy' };
   for (const [changes, expected] of [
     [{}, true],
     [{ QUORUM_PROBE_ASK: 'server' }, undefined],

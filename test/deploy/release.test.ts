@@ -86,7 +86,7 @@ test('a release publishes only what has passed the tests, and only its jobs that
   for (const [name] of writing) assert.ok(listNeeds(name).includes('test'), name);
 });
 
-test("inject accepts the kind workflow's manifests, and warns only about the workflow's own tag", () => {
+test("inject accepts the kind workflow's manifests without a warning", () => {
   const all = workflows.flatMap(({ content }) =>
     Object.values(content.jobs).flatMap((one) => one.steps),
   );
@@ -97,10 +97,9 @@ test("inject accepts the kind workflow's manifests, and warns only about the wor
     '--gate',
     '--image=registry.example.com/quorum-probe:test',
   );
-  const [added = '', meshNote = '', tagWarning = '', nextStep = '', ...advice] = report;
+  const [added = '', meshNote = '', nextStep = '', ...advice] = report;
   assert.match(added, /added the quorum-probe sidecar next to zookeeper with profile zookeeper/);
   assert.match(meshNote, /^StatefulSet zookeeper: an annotation takes port 4888 out of the mesh/);
-  assert.match(tagWarning, /--image-release/);
   assert.match(nextStep, /kubectl rollout status/);
   assert.deepEqual(advice, []);
 });

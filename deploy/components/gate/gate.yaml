@@ -17,10 +17,6 @@ spec:
               value: server,peers,envoy
             - name: QUORUM_PROBE_ALSO_ASK
               $patch: delete
-            - name: SIDECAR_INHERITED_ASK
-              $patch: delete
-            - name: SIDECAR_DEFAULT_ASK
-              $patch: delete
             # The headless Service must have publishNotReadyAddresses: true. A name without an address
             # then means that the pod does not exist.
             - name: QUORUM_PROBE_BOOTSTRAP

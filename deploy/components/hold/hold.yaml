@@ -17,7 +17,3 @@ spec:
               value: server,peers,envoy
             - name: QUORUM_PROBE_ALSO_ASK
               $patch: delete
-            - name: SIDECAR_INHERITED_ASK
-              $patch: delete
-            - name: SIDECAR_DEFAULT_ASK
-              $patch: delete

@@ -2,9 +2,8 @@
 # not depend on the quorum.
 #
 # If you patch the sidecar:
-# - Use a merge patch that names the container, because its index has changed between releases. Such
-#   a patch moves the sidecar in front of the server. If the pod uses Vault's injector, move it back
-#   as ../gate does.
+# - Use a merge patch that names the container, because its index can change. Such a patch moves the
+#   sidecar in front of the server. If the pod uses Vault's injector, move it back as ../gate does.
 # - This component adds `envoy` to your own `ask` list. The gate and hold components set
 #   QUORUM_PROBE_ASK, which overrides envFrom and a configuration file, so patch that variable
 #   there, and keep `envoy` in it.

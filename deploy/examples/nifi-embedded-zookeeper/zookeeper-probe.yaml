@@ -29,12 +29,6 @@
       - name: QUORUM_PROBE_REPLICAS
         value: "1"
       - name: QUORUM_PROBE_ALSO_ASK
-        value: " "
-      - name: SIDECAR_INHERITED_ASK
-        value: $(QUORUM_PROBE_ASK)
-      - name: QUORUM_PROBE_ASK
-        value: " "
-      - name: SIDECAR_DEFAULT_ASK
         value: envoy
     startupProbe:
       tcpSocket:

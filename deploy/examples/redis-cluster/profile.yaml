@@ -11,5 +11,5 @@ spec:
             - name: QUORUM_PROBE_PROFILE
               value: redis-cluster
             # Only the server knows which nodes are masters, and whether every hash slot is served.
-            - name: SIDECAR_DEFAULT_ASK
+            - name: QUORUM_PROBE_ALSO_ASK
               value: server,envoy

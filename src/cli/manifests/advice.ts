@@ -40,7 +40,7 @@ import {
   type SidecarPlan,
   WEB_CONFIG_SECRET_KEYS,
 } from './sidecar.ts';
-import { adviseOnSettings } from './sidecar-settings.ts';
+import { adviseOnFileMounts } from './sidecar-settings.ts';
 import { warnAboutWaitingForPeers } from './start-scripts.ts';
 import { listUpdateStrategyInstructions } from './update-strategy.ts';
 
@@ -321,7 +321,7 @@ export function listSidecarPrerequisiteWarnings(plan: SidecarPlan): readonly Adv
     : WEB_CONFIG_SECRET_KEYS.web;
   return [
     adviseOnLogin(plan),
-    ...adviseOnSettings(plan),
+    ...adviseOnFileMounts(plan),
     ...warnAboutUnlikelyUnits(plan.resourceOverrides),
     webConfigSecret !== null &&
       `Secret ${webConfigSecret} must contain ${webFiles} and the files referenced there, such as certificates. Otherwise the sidecar does not start. Prometheus needs matching TLS settings and credentials to scrape port ${SIDECAR_HTTP_PORT}`,

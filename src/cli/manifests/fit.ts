@@ -2,8 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { parseMilliUnits, readResources, sumMilliUnits } from '../kubernetes/pod-resources.ts';
 import { isQuorumProbeContainer, listLongRunningContainers } from '../kubernetes/pods.ts';
-import { FIRST_RELEASES, isOlderThan, STATE_RELEASE_ADVICE } from './image-release.ts';
-import { listQuorumProbeContainers, type StatefulSet } from './manifest.ts';
+import type { StatefulSet } from './manifest.ts';
 import type { Advice } from './messages.ts';
 import {
   chooseForPod,
@@ -25,7 +24,7 @@ export type FitRules = {
   readonly [Field in keyof FittedFields]: PodDependent<FittedFields[Field]>;
 };
 
-/** Earlier releases gave this limit to every operator's pod, so a LimitRange may have been sized for it. */
+/** An operator's pods may need a CPU limit for a quota, and a small one fits most LimitRanges. */
 const OPERATOR_LIMITS = { ...SIDECAR_LIMITS, cpu: '250m' };
 
 /** `pod` is null if an operator creates the pods, so that the input has no template. */
@@ -72,30 +71,11 @@ function fitIntoPodResources(pod: PodSpec): Resources {
   return overrideResources(SIDECAR_RESOURCES, { requests: omitted, limits: omitted });
 }
 
-function fitToPod(plan: SidecarPlan, pod: PodSpec): FittedFields {
+export function fitToPod(plan: SidecarPlan, pod: PodSpec): FittedFields {
   const { resources, securityContext } = buildFitRules(plan, pod);
   return {
     resources: chooseForPod(resources, pod),
     securityContext: chooseForPod(securityContext, pod),
-  };
-}
-
-/**
- * A changed template starts a rolling update, which a newer CLI alone must not cause. A template whose
- * image is pinned to an earlier release therefore keeps its fields. A policy restarts nothing.
- */
-export function chooseFittedFields(
-  set: StatefulSet,
-  plan: SidecarPlan,
-  isPolicy: boolean,
-): FittedFields {
-  if (isPolicy || !isOlderThan(plan.release, FIRST_RELEASES.fittedContainer))
-    return fitToPod(plan, set.spec.template.spec);
-  const existing = listQuorumProbeContainers(set).find(({ image }) => image === plan.image);
-  const kept = existing === undefined ? SIDECAR_RESOURCES : readResources(existing);
-  return {
-    resources: overrideResources(kept, plan.resourceOverrides),
-    securityContext: buildSecurityContext(plan),
   };
 }
 
@@ -116,7 +96,7 @@ function findMisfit(pod: PodSpec, resources: Resources, fitting: Resources): str
   return problems.filter((problem) => problem !== false).join(', and ') || null;
 }
 
-/** Warns if the user's values or a pinned image keep the sidecar from fitting its pod. */
+/** Warns if the user's values keep the sidecar from fitting its pod. */
 export function adviseOnResources(set: StatefulSet, plan: SidecarPlan): Advice {
   const pod = set.spec.template.spec;
   const resources: Resources = plan.fitted?.resources ?? SIDECAR_RESOURCES;
@@ -132,8 +112,5 @@ export function adviseOnResources(set: StatefulSet, plan: SidecarPlan): Advice {
   const values = (['requests', 'limits'] as const).flatMap((side) =>
     QOS_RESOURCES.map((name) => `${side}.${name}=${fitting[side]?.[name] ?? 'none'}`),
   );
-  const option = `\`--sidecar-resources ${values.join(',')}\``;
-  return plan.resourceOverrides === undefined
-    ? `${misfit}. The sidecar keeps its resources, because its image is pinned to ${plan.release} and a changed template starts a rolling update. Upgrade the image, or add ${option}. ${STATE_RELEASE_ADVICE}`
-    : `${misfit}. To avoid that, use ${option}`;
+  return `${misfit}. To avoid that, use \`--sidecar-resources ${values.join(',')}\``;
 }

@@ -25,10 +25,9 @@ import {
   readServerConfigFromManifests,
   summarizeContainersWithConfigMaps,
 } from './declared-config.ts';
-import { chooseFittedFields } from './fit.ts';
+import { fitToPod } from './fit.ts';
 import type { Manifests } from './grouped-manifests.ts';
 import { listHeldContainers } from './hold.ts';
-import { FIRST_RELEASES, isOlderThan } from './image-release.ts';
 import { assertGateHasLogin } from './login.ts';
 import {
   findServerInTemplate,
@@ -37,7 +36,6 @@ import {
   listQuorumProbeContainers,
   type StatefulSet,
 } from './manifest.ts';
-import { assertMembersFileCanAppear } from './members-file.ts';
 import { assertMeshProxyOutlivesPreStop } from './mesh.ts';
 import type { AddSidecarOptions } from './options.ts';
 import { findEnsembleOwner } from './owners.ts';
@@ -243,7 +241,6 @@ export function planInjection(
     findServerInTemplate(set, profile),
   );
   assertGateHasLogin(title, plan);
-  withErrorContext(title, () => assertMembersFileCanAppear(set, plan));
   if (plan.uid === null && set.spec.template.spec.securityContext?.runAsUser === 0) {
     throw new UsageError(
       `${title}: --run-as-user=none: the sidecar would inherit runAsUser: 0 from the pod and fail to start, because it sets runAsNonRoot; set --run-as-user to a non-root uid`,
@@ -257,7 +254,7 @@ export function planInjection(
     derived,
     unclear,
     namesPorts: found.namesPorts || manual.QUORUM_PROBE_PORTS !== undefined,
-    plan: { ...plan, fitted: chooseFittedFields(set, plan, options.policy) },
+    plan: { ...plan, fitted: fitToPod(plan, set.spec.template.spec) },
   };
 }
 
@@ -318,7 +315,7 @@ export function resolveSidecarSettings(
   const extendsStoredAsk = ask === null && defaultSources.length === 0;
   // Only the mesh proxy reveals a misconfiguration that will break the next leader election. The
   // manifests often do not show the mesh, and the sidecar sends no request if there is no proxy.
-  if (!isOlderThan(options.release, FIRST_RELEASES.defaultEnvoy)) defaultSources.push('envoy');
+  defaultSources.push('envoy');
   const plan = {
     ...options,
     ...members,

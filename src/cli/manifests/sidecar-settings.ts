@@ -6,17 +6,13 @@ import { type RawSetting, readEnvironment } from '../../config/sources.ts';
 import { quote, UsageError } from '../../config/usage-error.ts';
 import { getBuiltInProfile } from '../../config/values.ts';
 import type { ContainerObject } from '../kubernetes/objects.ts';
-import { FIRST_RELEASES, isOlderThan, STATE_RELEASE_ADVICE } from './image-release.ts';
 import type { Advice } from './messages.ts';
 import {
   buildVariables,
   type FileMount,
-  getMountedLogin,
   listSecretMounts,
-  needsPodManagementPolicy,
   SIDECAR_HTTP_PORT,
   type SidecarPlan,
-  understandsPodManagementPolicy,
 } from './sidecar.ts';
 
 /** Stands in for the pod, whose name and namespace are not known until it runs. */
@@ -26,35 +22,8 @@ const EXAMPLE_HOST = {
     '# Kubernetes-managed hosts file.\n192.0.2.1 pod-0.service.namespace.svc.cluster.local pod-0',
 };
 
-/** Lists the options in use that not every release has. */
-function listReleaseRequirements(plan: SidecarPlan) {
-  return [
-    getMountedLogin(plan) !== null && {
-      option: '--pod-login',
-      since: FIRST_RELEASES.inlineClientConfig,
-      alternative: '--server-client-secret',
-    },
-    plan.settings?.has('also-ask') === true && {
-      option: '--set also-ask',
-      since: FIRST_RELEASES.alsoAsk,
-      alternative: '--ask',
-    },
-    plan.settings?.has('pod-management-policy') === true && {
-      option: '--set pod-management-policy',
-      since: FIRST_RELEASES.podManagementPolicy,
-      alternative: 'the default',
-    },
-  ].filter((requirement) => requirement !== false);
-}
-
 /** Throws a UsageError if the sidecar would exit at its start, which would keep its pod unready. */
 export function assertSidecarCanStart(plan: SidecarPlan): void {
-  const unmet = listReleaseRequirements(plan).find(({ since }) => isOlderThan(plan.release, since));
-  if (unmet !== undefined) {
-    throw new UsageError(
-      `${unmet.option} needs a sidecar of ${unmet.since} or newer, but inject takes the image ${plan.image} for ${plan.release}; upgrade the image, or use ${unmet.alternative}. ${STATE_RELEASE_ADVICE}`,
-    );
-  }
   if (!plan.settings?.size) return;
   const settings = [...readEnvironment(buildVariables(plan))].map(
     ([name, { text, source, where }]): [string, RawSetting] => [
@@ -124,26 +93,9 @@ export function listFileMounts(
   return [...mounts.values()];
 }
 
-function warnAboutUnknownRelease(plan: SidecarPlan): Advice {
-  if (plan.release !== undefined) return null;
-  const requirements = listReleaseRequirements(plan).map(
-    ({ option, since }) => `, and ${option} needs a sidecar of ${since} or newer`,
+export function adviseOnFileMounts({ fileMounts = [] }: SidecarPlan): readonly Advice[] {
+  return fileMounts.map(
+    ({ name, mountPath }) =>
+      `the sidecar mounts the server's volume ${name} read-only at ${mountPath}, including any other files in it. Check that the sidecar's user can read the file that --set names, and run inject again if the volume is renamed`,
   );
-  return `the image's tag names no release of quorum-probe, so the container can differ from the one that an earlier inject wrote${requirements.join('')}. State the release with --image-release=VERSION`;
-}
-
-function warnAboutReadySurvivor(plan: SidecarPlan): Advice {
-  if (!needsPodManagementPolicy(plan) || understandsPodManagementPolicy(plan)) return null;
-  return `a member without a quorum stays ready while other pods do not exist, because inject can tell only a sidecar of ${FIRST_RELEASES.podManagementPolicy} or newer that the StatefulSet is Parallel. ${STATE_RELEASE_ADVICE}`;
-}
-
-export function adviseOnSettings(plan: SidecarPlan): readonly Advice[] {
-  return [
-    warnAboutUnknownRelease(plan),
-    warnAboutReadySurvivor(plan),
-    ...(plan.fileMounts ?? []).map(
-      ({ name, mountPath }) =>
-        `the sidecar mounts the server's volume ${name} read-only at ${mountPath}, including any other files in it. Check that the sidecar's user can read the file that --set names, and run inject again if the volume is renamed`,
-    ),
-  ];
 }

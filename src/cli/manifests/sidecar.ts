@@ -1,4 +1,3 @@
-import { buildDefaultSourceVariables } from '../../config/default-sources.ts';
 import { toEnvVarName } from '../../config/options.ts';
 import type { LoginKey } from '../../model/login-key.ts';
 import type { StatusQueryTarget } from '../../model/settings.ts';
@@ -10,7 +9,6 @@ import {
   type ServerAccess,
 } from '../kubernetes/pod-login.ts';
 import { CONTAINER_NAME } from '../kubernetes/pods.ts';
-import { FIRST_RELEASES, isOlderThan } from './image-release.ts';
 import { type Resources, SIDECAR_RESOURCES } from './resources.ts';
 
 export type Json =
@@ -43,8 +41,6 @@ export type EnvOverrides = Readonly<
  */
 export interface SidecarOptions {
   readonly image: string;
-  /** The release from `--image-release` or the image's tag. If it is undefined, the container must work with every release. */
-  readonly release?: string | undefined;
   /** The values of `--sidecar-resources`. */
   readonly resourceOverrides?: Resources | undefined;
   /** The values of `--set`, by the name of the option of `serve`. */
@@ -378,20 +374,6 @@ export function buildSecurityContext({ uid }: SidecarPlan): JsonObject {
   };
 }
 
-function buildAskVariables({
-  ask,
-  extendsStoredAsk,
-  release,
-}: SidecarPlan): Readonly<Record<string, string>> {
-  if (ask.length === 0) return {};
-  const sources = ask.join(',');
-  if (!extendsStoredAsk || isOlderThan(release, FIRST_RELEASES.alsoAsk))
-    return { QUORUM_PROBE_ASK: sources };
-  return release === undefined
-    ? buildDefaultSourceVariables(sources)
-    : { QUORUM_PROBE_ALSO_ASK: sources };
-}
-
 /** The generated options that an option from `--set` replaces, because `serve` rejects them together. */
 const REPLACED_OPTIONS: Readonly<Record<string, readonly string[]>> = {
   'profile-file': ['profile'],
@@ -400,13 +382,9 @@ const REPLACED_OPTIONS: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** With BOOTSTRAP=false, a sidecar that is not told assumes that its StatefulSet may wait for it. */
-export function needsPodManagementPolicy({ isParallel, gate, settings }: SidecarPlan): boolean {
+function needsPodManagementPolicy({ isParallel, gate, settings }: SidecarPlan): boolean {
   if (settings?.has('pod-management-policy')) return false;
   return isParallel === true && (gate || settings?.has('bootstrap') === true);
-}
-
-export function understandsPodManagementPolicy({ release }: SidecarPlan): boolean {
-  return release !== undefined && !isOlderThan(release, FIRST_RELEASES.podManagementPolicy);
 }
 
 /** Builds the sidecar's variables that have the same value in every pod. */
@@ -423,7 +401,8 @@ export function buildVariables(plan: SidecarPlan): Readonly<Record<string, strin
     QUORUM_PROBE_OBSERVERS: overrides.QUORUM_PROBE_OBSERVERS,
     QUORUM_PROBE_LEADER_SERVES: overrides.QUORUM_PROBE_LEADER_SERVES,
     QUORUM_PROBE_FIRST_ORDINAL: byService && firstOrdinal !== 0 && String(firstOrdinal),
-    ...buildAskVariables(plan),
+    [plan.extendsStoredAsk ? 'QUORUM_PROBE_ALSO_ASK' : 'QUORUM_PROBE_ASK']:
+      ask.length > 0 && ask.join(','),
     QUORUM_PROBE_LISTEN_HEALTH: healthPort !== null && String(healthPort),
     QUORUM_PROBE_WEB_CONFIG:
       webConfigSecret !== null && `${WEB_FOLDER}/${WEB_CONFIG_SECRET_KEYS.web}`,
@@ -440,8 +419,7 @@ export function buildVariables(plan: SidecarPlan): Readonly<Record<string, strin
     // BOOTSTRAP=false tells the sidecar that a missing DNS record means a missing pod. This holds
     // with `--gate`, because `--gate` requires a Service that also publishes unready pods.
     QUORUM_PROBE_BOOTSTRAP: plan.gate && 'false',
-    QUORUM_PROBE_POD_MANAGEMENT_POLICY:
-      needsPodManagementPolicy(plan) && understandsPodManagementPolicy(plan) && 'Parallel',
+    QUORUM_PROBE_POD_MANAGEMENT_POLICY: needsPodManagementPolicy(plan) && 'Parallel',
   };
   const settings = [...(plan.settings ?? [])];
   const replaced = settings

@@ -1,4 +1,3 @@
-import { parseImageRelease, readImageRelease } from '../../cli/manifests/image-release.ts';
 import type { AddSidecarOptions, InjectSettings } from '../../cli/manifests/options.ts';
 import { parseResourceOverrides } from '../../cli/manifests/resources.ts';
 import { HEALTH_PORT, SIDECAR_HTTP_PORT } from '../../cli/manifests/sidecar.ts';
@@ -95,7 +94,7 @@ function parseAddOptions(written: RawSettings, version: string): AddSidecarOptio
       '--server-client-secret has no effect unless --ask includes server; add server to --ask, or omit --server-client-secret',
     );
   }
-  const { namespace, sidecarResources, imageRelease } = options;
+  const { namespace, sidecarResources } = options;
   if (namespace !== null && !policy) {
     throw new UsageError(
       '--namespace has no effect without --policy; omit it, and pass the namespace to kubectl when you apply the manifests',
@@ -127,10 +126,6 @@ function parseAddOptions(written: RawSettings, version: string): AddSidecarOptio
     profile: profile === null || profile === AUTO_DETECT_PROFILE ? null : profile.name,
     auto: profile === AUTO_DETECT_PROFILE,
     image,
-    release:
-      imageRelease === null
-        ? readImageRelease(image, version)
-        : parseImageRelease(imageRelease, version),
     placement: options.nativeSidecar ? 'native-sidecar' : 'container',
     healthPort: listenHealth ?? (hasWebConfig ? HEALTH_PORT : null),
     // These flags become environment variables of the sidecar container, so their original text is
