@@ -70,7 +70,7 @@ const { metafile } = await build({
   splitting: true,
   format: 'esm',
   platform: 'node',
-  target: 'node20.9',
+  target: 'node20.19',
   external: EXTERNAL_PACKAGES,
   plugins: [omitBodyParser, omitBinaryMediaTypes],
   banner: { js: DEFINE_REQUIRE },

@@ -2,6 +2,7 @@ import { closeSync, constants, createReadStream, fstatSync, openSync, type Stats
 import { open, stat } from 'node:fs/promises';
 import { Socket } from 'node:net';
 import type { Readable } from 'node:stream';
+import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
 
 /** These flags keep `open` from blocking on a named pipe or acquiring a controlling terminal. */
 const OPEN_FLAGS = constants.O_RDONLY | constants.O_NONBLOCK | constants.O_NOCTTY;
@@ -35,38 +36,11 @@ export function openRegularFile(path: string, maxBytes: number): OpenFile {
 }
 
 /**
- * Reads a regular file as text. For a pipe that `readConfigFileOrPipe` has consumed, returns the cached
- * text.
+ * Reads a regular file as UTF-8, or in the encoding that its byte order mark names. For a pipe that
+ * `readConfigFileOrPipe` has consumed, returns the cached text.
  */
 export async function readRegularFile(path: string, maxBytes: number): Promise<string> {
-  return pipeContents.get(path) ?? decodeText(await readBytes(path, maxBytes));
-}
-
-/** Number of bytes inspected to detect the encoding. */
-const SAMPLE_BYTES = 4096;
-
-/**
- * Decodes UTF-8, or UTF-16 as PowerShell's `>` writes it, and strips the byte order mark. With
- * `fatal`, invalid input throws a TypeError.
- */
-export function decodeText(bytes: Uint8Array, options: { readonly fatal?: boolean } = {}): string {
-  return new TextDecoder(detectEncoding(bytes), options).decode(bytes);
-}
-
-export function detectEncoding(bytes: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' {
-  const [first, second] = bytes;
-  if (first === 0xff && second === 0xfe) return 'utf-16le';
-  if (first === 0xfe && second === 0xff) return 'utf-16be';
-  // Detect UTF-16 without a byte order mark by its zero bytes: in Latin text, every second byte is
-  // 0.
-  const sample = bytes.subarray(0, SAMPLE_BYTES);
-  const nulls = [0, 0];
-  for (const [at, byte] of sample.entries()) {
-    if (byte === 0) nulls[at % 2] = (nulls[at % 2] ?? 0) + 1;
-  }
-  const [even = 0, odd = 0] = nulls;
-  if (odd > sample.length / 4) return 'utf-16le';
-  return even > sample.length / 4 ? 'utf-16be' : 'utf-8';
+  return pipeContents.get(path) ?? legacyHookDecode(await readBytes(path, maxBytes));
 }
 
 /** Caches the text of pipes, because a pipe can be read only once. */
@@ -87,7 +61,7 @@ export async function readConfigFileOrPipe(path: string): Promise<string> {
         ),
       ),
     );
-    pipeContents.set(path, decodeText(await readStream(path, pipe, MAX_CONFIG_BYTES)));
+    pipeContents.set(path, legacyHookDecode(await readStream(path, pipe, MAX_CONFIG_BYTES)));
   }
   return await readRegularFile(path, MAX_CONFIG_BYTES);
 }

@@ -1,3 +1,4 @@
+import { decodeHTMLStrict } from 'entities/decode';
 import { stripEscapeSequences } from '../../util/terminal.ts';
 
 /** The maximum length of a line of pasted text. The rest of a longer line is ignored. */
@@ -13,15 +14,6 @@ const HTML =
  */
 const CHAT_LINK = /<(?:https?|tcp):\/\/([\w.:*%[\]-]{1,255})\/?(?:\|[^<>|\s]{0,255})?>/g;
 const MARKDOWN_LINK = /\[([\w.:*%-]{1,255})\]\((?:https?|tcp):\/\/[^()\s]{1,255}\)/g;
-
-const ENTITIES: ReadonlyMap<string, string> = new Map([
-  ['nbsp', ' '],
-  ['gt', '>'],
-  ['lt', '<'],
-  ['amp', '&'],
-  ['quot', '"'],
-  ['apos', "'"],
-]);
 
 /**
  * Yields the lines of terminal output that was copied from a chat, email or log, without colour
@@ -75,15 +67,12 @@ function convertHtmlToText(text: string): string {
 }
 
 function convertHtmlPiece(text: string): string {
-  return text
-    .replace(/<(?:br|p|div|tr|li|pre)(?:\s[^<>]{0,500})?\/?>|<\/(?:p|div|tr|li|pre)>/gi, '\n')
-    .replace(/<\/t[dh]>/gi, ' ')
-    .replace(/<\/?[a-z][a-z\d]{0,15}(?:\s[^<>]{0,500})?\/?>/gi, '')
-    .replace(/&(?:#x([\da-f]{1,6})|#(\d{1,7})|([a-z]{2,6}));/gi, (whole, hex, decimal, name) => {
-      if (name !== undefined) return ENTITIES.get(String(name).toLowerCase()) ?? whole;
-      const code = hex === undefined ? Number(decimal) : Number.parseInt(hex, 16);
-      return code <= 0x10_ffff ? String.fromCodePoint(code) : whole;
-    });
+  return decodeHTMLStrict(
+    text
+      .replace(/<(?:br|p|div|tr|li|pre)(?:\s[^<>]{0,500})?\/?>|<\/(?:p|div|tr|li|pre)>/gi, '\n')
+      .replace(/<\/t[dh]>/gi, ' ')
+      .replace(/<\/?[a-z][a-z\d]{0,15}(?:\s[^<>]{0,500})?\/?>/gi, ''),
+  );
 }
 
 /**

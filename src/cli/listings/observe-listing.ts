@@ -1,4 +1,5 @@
 import { getHeapStatistics } from 'node:v8';
+import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
 import { getWatchedPorts, summarizeSocketScan } from '../../agent/socket-poller.ts';
 import type { ScanCommandSettings } from '../../config/settings.ts';
 import type { Observation } from '../../model/observation.ts';
@@ -14,7 +15,6 @@ import {
 import { parseKernelTcpCounters } from '../../sockets/counters.ts';
 import type { WatchedPorts } from '../../sockets/table.ts';
 import { createSocketTableBuilder } from '../../sockets/table-builder.ts';
-import { decodeText } from '../../util/regular-file.ts';
 import { assessSocketListCompleteness } from './coverage.ts';
 import { explainUnsupportedInput } from './formats.ts';
 import { isOwnedByPortForwarder } from './host-setups.ts';
@@ -82,7 +82,7 @@ function parseHosts(path: string, bytes: Uint8Array): readonly HostSocketList[] 
     );
   }
   const maxRows = computeRowLimit(bytes.length, getHeapStatistics().heap_size_limit);
-  const text = decodeText(bytes);
+  const text = legacyHookDecode(bytes);
   const hosts = groupOutputsByHost(parseSocketToolOutput(text, maxRows));
   if (hosts.every(({ sockets }) => sockets.length === 0)) {
     throw new Error(`${where} ${explainEmptyListing(hosts, text)}`);

@@ -1,6 +1,6 @@
 import { pipeline, Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
-import { decodeText } from '../../util/regular-file.ts';
+import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
 import { sanitizeLine } from '../../util/terminal.ts';
 import { decodeChunks, splitLines } from './lines.ts';
 
@@ -43,7 +43,7 @@ export async function decodeLogInput(input: AsyncIterable<Uint8Array>): Promise<
     // The callback ignores errors because the reader of the decompressed stream also receives them.
     ({ head, chunks } = await peek(pipeline(Readable.from(chunks), createGunzip(), () => {})));
   }
-  const start = decodeText(head.subarray(0, SAMPLE_BYTES));
+  const start = legacyHookDecode(head.subarray(0, SAMPLE_BYTES));
   const reason = describeBinaryInput(head, start) ?? describeOtherText(start);
   return reason === null
     ? { kind: 'text', start, texts: decodeChunks(chunks) }

@@ -1,5 +1,5 @@
 import { TextDecoder } from 'node:util';
-import { detectEncoding } from '../../util/regular-file.ts';
+import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js';
 import { parseLine } from './entry.ts';
 import { MAX_LINE_LENGTH, type ReportOmission } from './omissions.ts';
 import { pairWithOriginal } from './original.ts';
@@ -25,11 +25,11 @@ export async function readLogLines(
   splitter.end();
 }
 
-/** Decodes UTF-8 or UTF-16. The first chunk determines the encoding. */
+/** Decodes UTF-8, or the encoding that a byte order mark in the first chunk names. */
 export async function* decodeChunks(chunks: ByteChunks): AsyncGenerator<string> {
   let decoder: TextDecoder | undefined;
   for await (const chunk of chunks) {
-    decoder ??= new TextDecoder(detectEncoding(chunk));
+    decoder ??= new TextDecoder(getBOMEncoding(chunk) ?? 'utf-8');
     yield decoder.decode(chunk, { stream: true });
   }
 }

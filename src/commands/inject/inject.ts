@@ -1,5 +1,6 @@
 import { dirname, join } from 'node:path';
 import { getHeapStatistics } from 'node:v8';
+import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js';
 import { parse } from 'yaml';
 import { resolveNamespace } from '../../cli/manifests/admission-policy.ts';
 import { parseManifests } from '../../cli/manifests/documents.ts';
@@ -28,7 +29,7 @@ import { planAddition } from '../../cli/manifests/transform.ts';
 import { isRecord } from '../../config/config-file.ts';
 import { findClosestMatch, quote, UsageError } from '../../config/usage-error.ts';
 import { TooManyReplicasError } from '../../model/input-limits.ts';
-import { decodeText, detectEncoding, readInput } from '../../util/regular-file.ts';
+import { readInput } from '../../util/regular-file.ts';
 import { sanitizeLine } from '../../util/terminal.ts';
 import { chooseLineWidth } from '../../util/text-layout.ts';
 import { readPackageVersion } from '../../util/version.ts';
@@ -93,10 +94,11 @@ export async function inject(args: readonly string[], io: InjectIo): Promise<num
 
 /** Decodes the input. A UTF-8 byte order mark is kept. UTF-16 input results in UTF-8 output. */
 function decode(bytes: Uint8Array, source: string): string {
+  const encoding = getBOMEncoding(bytes) ?? 'utf-8';
   try {
-    return detectEncoding(bytes) === 'utf-8'
-      ? new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes)
-      : decodeText(bytes, { fatal: true });
+    return new TextDecoder(encoding, { fatal: true, ignoreBOM: encoding === 'utf-8' }).decode(
+      bytes,
+    );
   } catch {
     throw new UsageError(`${source} is neither UTF-8 nor UTF-16; convert it to UTF-8`);
   }

@@ -1,10 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
 import fc from 'fast-check';
-
 import { explainUnsupportedInput } from '../../../src/cli/listings/formats.ts';
 import { PROFILES } from '../../../src/profiles/index.ts';
-import { decodeText } from '../../../src/util/regular-file.ts';
 import { computeHostCoverage } from './coverage-summary.ts';
 import { read } from './reading.ts';
 
@@ -82,5 +81,5 @@ test('arbitrary input never makes the parsers throw, for any profile', () => {
     }),
     { numRuns: 500 },
   );
-  fc.assert(fc.property(fc.uint8Array(), (bytes) => void decodeText(bytes)));
+  fc.assert(fc.property(fc.uint8Array(), (bytes) => void legacyHookDecode(bytes)));
 });
