@@ -101,7 +101,7 @@ function createBaseApp(): Express {
   return app;
 }
 
-export const SECURITY_HEADERS = {
+const SECURITY_HEADERS = {
   'Cache-Control': 'no-store',
   'Content-Security-Policy': "default-src 'none'; frame-ancestors 'none'",
   'Cross-Origin-Resource-Policy': 'same-origin',

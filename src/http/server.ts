@@ -15,11 +15,6 @@ interface ListenOptions {
   readonly limits?: ConnectionLimits;
   /** Creates the server. The default is Node's `http` module. */
   readonly factory?: ServerFactory;
-  /**
-   * Returns the whole response to a request that need not reach the listener, or `null`. A server from
-   * `factory` does not use it, because the response would precede the check of the client's certificate.
-   */
-  readonly shortcut?: (request: string) => string | null;
 }
 
 export interface ServerFactory {
@@ -69,7 +64,6 @@ export async function startHttpServer(
     onError,
     limits = DEFAULT_CONNECTION_LIMITS,
     factory = http,
-    shortcut = () => null,
   }: ListenOptions,
 ): Promise<HttpServer> {
   const { headersMs } = limits;
@@ -84,9 +78,7 @@ export async function startHttpServer(
     server,
     factory === http ? 'connection' : 'secureConnection',
     headersMs,
-    (received) =>
-      (factory === http ? shortcut(received.toString('latin1')) : null) ??
-      extractFirstRequest(received),
+    extractFirstRequest,
   );
   server.timeout = limits.idleMs;
   const clients = trackClients(server, limits.maxConnections);

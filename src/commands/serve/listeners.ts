@@ -14,7 +14,6 @@ import {
   createStatusPageDataProvider,
   type StatusPageDependencies,
 } from '../../http/page/view.ts';
-import { createReadyShortcut } from '../../http/ready-shortcut.ts';
 import { createPeerReportPollingRouter } from '../../http/report-channel.ts';
 import { type HttpServer, type ServerFactory, startHttpServer } from '../../http/server.ts';
 import { buildEnsembleStatusDocument } from '../../model/ensemble.ts';
@@ -27,8 +26,6 @@ interface Apps {
   readonly app: RequestListener;
   /** Serves only the health endpoints, on `--listen-health`. */
   readonly healthApp: RequestListener;
-  /** Answers the most frequent request on both listeners. */
-  readonly shortcut: (request: string) => string | null;
 }
 
 interface ListenersOptions {
@@ -50,12 +47,11 @@ export async function openHttpListeners(
     listen: mainAddress,
     listenHealth: healthAddress,
   }: Pick<ServeCommandSettings, 'listen' | 'listenHealth'>,
-  { app, healthApp, shortcut }: Apps,
+  { app, healthApp }: Apps,
   { onError, factory }: ListenersOptions,
 ): Promise<HttpListeners> {
   const main = await startHttpServer(app, {
     ...mainAddress,
-    shortcut,
     onError,
     ...(factory && { factory }),
   });
@@ -63,7 +59,6 @@ export async function openHttpListeners(
   const option = '--listen-health';
   const health = await startHttpServer(healthApp, {
     ...healthAddress,
-    shortcut,
     option,
     onError,
   }).catch(async (error: unknown) => {
@@ -143,7 +138,6 @@ export function createHttpHandlers(sources: AppDependencies): Apps {
       ),
     }),
     healthApp: createHealthApp(agent, { ...sources, watched }),
-    shortcut: createReadyShortcut(agent),
   };
 }
 

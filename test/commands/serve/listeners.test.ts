@@ -8,7 +8,6 @@ const FREE = { host: '127.0.0.1', port: 0 };
 const APPS: Parameters<typeof openHttpListeners>[1] = {
   app: (_request, response) => void response.end('all'),
   healthApp: (_request, response) => void response.end('health'),
-  shortcut: () => null,
 };
 
 type Listen = Parameters<typeof openHttpListeners>[0];
