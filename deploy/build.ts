@@ -1,7 +1,6 @@
 /**
- * `npm run build`: bundles the program into `dist/`, or into the folder given as an argument, and
- * writes the schemas that the package exports. The image, the package and the tests all run this
- * build.
+ * `npm run build`: bundles the program into `dist/`, or into the folder given as an argument. The
+ * image, the package and the tests all run this build.
  */
 import { execFileSync } from 'node:child_process';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -91,7 +90,6 @@ await build({
   outdir: join(dist, 'chunks'),
 });
 
-for (const name of ['report', 'profile', 'hosts', 'ensemble', 'diagnosis']) {
-  const schema = execFileSync(process.execPath, [join(dist, 'main.js'), 'schema', name]);
-  writeFileSync(join(dist, `${name}.schema.json`), schema);
-}
+// The sidecar serves this file, because building the schema at run time would load zod.
+const schema = execFileSync(process.execPath, [join(dist, 'main.js'), 'schema', 'report']);
+writeFileSync(join(dist, 'report.schema.json'), schema);
