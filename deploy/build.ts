@@ -90,6 +90,6 @@ await build({
   outdir: join(dist, 'chunks'),
 });
 
-// The sidecar serves this file, because building the schema at run time would load zod.
+// The sidecar serves this file, because generating the schema at run time would cost memory.
 const schema = execFileSync(process.execPath, [join(dist, 'main.js'), 'schema', 'report']);
 writeFileSync(join(dist, 'report.schema.json'), schema);

@@ -9,6 +9,7 @@ import {
   COMMANDS,
   type Command,
   GENERAL_OPTIONS,
+  isDocumented,
   listCommandOptions,
   type Option,
   type OptionGroups,
@@ -97,7 +98,9 @@ function formatCommandOptions(command: Command, width: number): readonly string[
     ];
   }
   const hasEffect = ({ only = command }: Option) => only === command;
-  const ignored = listCommandOptions(command).filter((option) => !hasEffect(option));
+  const ignored = listCommandOptions(command).filter(
+    (option) => isDocumented(option) && !hasEffect(option),
+  );
   const names = ignored.map(({ name }) => `--${name}`);
   return [
     ...formatOptionGroups(SERVE_AND_SCAN_OPTION_GROUPS, [command], width, hasEffect),
@@ -205,7 +208,7 @@ complete -o default -F _quorum_probe quorum-probe
 function generateValueCases(): string {
   const cases = COMMANDS.flatMap((command) =>
     listCommandOptions(command)
-      .filter(({ type }) => type.form !== null)
+      .filter((option) => isDocumented(option) && option.type.form !== null)
       .map((option) => {
         const letter = option.short === undefined ? '' : `|${command}:-${option.short}`;
         return `    ${command}:--${option.name}${letter}) ${generateValueAction(command, option)} ;;`;
@@ -234,7 +237,9 @@ function listOptionChoices(command: Command, { name, type }: Option): readonly s
 
 function generateCommandCases(codes: readonly string[]): string {
   const cases = COMMANDS.map((command) => {
-    const flags = listCommandOptions(command).map(({ name }) => `--${name}`);
+    const flags = listCommandOptions(command)
+      .filter(isDocumented)
+      .map(({ name }) => `--${name}`);
     return `      ${command}) words="${[...listArgumentChoices(command, codes), ...flags, '--help'].join(' ')}" ;;`;
   });
   return [...cases, `      help) words="${COMMANDS.join(' ')}" ;;`].join('\n');

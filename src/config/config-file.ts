@@ -157,21 +157,45 @@ function hasYamlContent(text: string): boolean {
 }
 
 /**
- * Detects code fences, no-break spaces and bare carriage returns, which come from pasting YAML, because
- * the parser's own error for them is misleading. Returns `null` if there are none.
+ * Detects what pasting or saving can add to YAML or JSON, such as a code fence, because the parser's own
+ * error for it is misleading. Returns `null` if there are none.
  */
 export function describeCopyPasteError(text: string): string | null {
   const lines = text.split(/\r?\n/);
   const findLine = (pattern: RegExp) => lines.findIndex((line) => pattern.test(line)) + 1;
+  if (text.includes('\0'))
+    return 'the text contains NUL bytes, as UTF-16 without a byte order mark does; convert it to UTF-8';
   const carriageReturn = findLine(/\r/);
   if (carriageReturn > 0)
     return `line ${carriageReturn} ends with a bare carriage return; convert the line endings to LF`;
   const fence = findLine(/^\s*(?:```|~~~)/);
   if (fence > 0) return `line ${fence} is a Markdown code fence; remove it`;
-  const space = findLine(/\u00A0/);
-  return space > 0
-    ? `line ${space} has a no-break space, probably copied from a web page; replace it with a normal space`
+  const comment = findLine(/^\s*\/[/*]/);
+  if (comment > 0 && /^\s*[{[]/m.test(text))
+    return `line ${comment} starts a comment, which JSON does not allow; remove it`;
+  return describeNoBreakSpace(text);
+}
+
+function describeNoBreakSpace(text: string): string | null {
+  const line = text.split(/\r?\n/).findIndex((one) => one.includes('\u00A0')) + 1;
+  return line > 0
+    ? `line ${line} has a no-break space, probably copied from a web page; replace it with a normal space`
     : null;
+}
+
+/**
+ * Runs `read`, and adds a no-break space in `text` to its UsageError. YAML takes that character for
+ * part of a key or value, so the file can be valid YAML with another structure than it appears to have.
+ */
+export function withPasteHint<Result>(text: string, read: () => Result): Result {
+  try {
+    return read();
+  } catch (error) {
+    const hint = describeNoBreakSpace(text);
+    if (!(error instanceof UsageError) || hint === null || error.message.includes(hint))
+      throw error;
+    throw new UsageError(`${error.message}; ${hint}`);
+  }
 }
 
 /**

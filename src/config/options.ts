@@ -307,6 +307,7 @@ export const SERVE_OPTIONS = {
   }),
 };
 
+/** No installation needs these options, so they are undocumented. Tests and stored configurations set them. */
 export const SOCKET_SCAN_OPTIONS = {
   hintIntervalMs: defineServeOption('scan-hint-interval', INTERVAL, {
     default: '1s',
@@ -571,16 +572,9 @@ const COMMON_OPTIONS: readonly Option[] = [
   INPUT_SOURCE_OPTIONS.config,
 ];
 
-const TUNING_OPTIONS: readonly Option[] = [
-  INPUT_SOURCE_OPTIONS.socketSource,
-  ...Object.values(SOCKET_SCAN_OPTIONS),
-];
-
-/** Lists the options that the help shows neither in its first group nor in its last. */
+/** Lists the options that the help does not show in its first group. */
 function listRemainingOptions(options: Readonly<Record<string, Option>>): readonly Option[] {
-  return Object.values(options).filter(
-    (option) => !COMMON_OPTIONS.includes(option) && !TUNING_OPTIONS.includes(option),
-  );
+  return Object.values(options).filter((option) => !COMMON_OPTIONS.includes(option));
 }
 
 /**
@@ -595,10 +589,17 @@ export const SERVE_AND_SCAN_OPTION_GROUPS: OptionGroups = {
   Readiness: listRemainingOptions(READINESS_OPTIONS),
   Queries: listRemainingOptions(STATUS_QUERY_OPTIONS),
   Serving: listRemainingOptions(SERVE_OPTIONS),
-  'Tuning (rarely needed)': TUNING_OPTIONS,
 };
 
-export const SERVE_AND_SCAN_OPTIONS = Object.values(SERVE_AND_SCAN_OPTION_GROUPS).flat();
+export const SERVE_AND_SCAN_OPTIONS: readonly Option[] = [
+  ...Object.values(SERVE_AND_SCAN_OPTION_GROUPS).flat(),
+  ...Object.values(SOCKET_SCAN_OPTIONS),
+];
+
+/** Returns false for an option that the help, the completion and the manual omit. */
+export function isDocumented(option: Option): boolean {
+  return !Object.values<Option>(SOCKET_SCAN_OPTIONS).includes(option);
+}
 
 /**
  * Returns the options that a command accepts. `scan` also accepts options that only affect `serve`,

@@ -5,7 +5,7 @@ import {
   type TlsServerConfig,
   type WebConfig,
 } from '../model/web-config.ts';
-import { isRecord, parseSecretYamlFile } from './config-file.ts';
+import { isRecord, parseSecretYamlFile, withPasteHint } from './config-file.ts';
 import { formatTypoSuggestion, UsageError } from './usage-error.ts';
 
 /** Maps Go's names of TLS versions to those of Node.js. RFC 8996 deprecates the older versions. */
@@ -62,8 +62,11 @@ const MAX_BCRYPT_COST = 14;
  * docs/web-configuration.md). Throws a UsageError for unknown or unsupported settings.
  */
 export function readWebConfig(file: string, text: string): WebConfig {
+  return withPasteHint(text, () => parseWebConfig(parseSource(file, text)));
+}
+
+function parseWebConfig(source: ConfigSource): WebConfig {
   const known = ['tls_server_config', 'basic_auth_users'];
-  const source = parseSource(file, text);
   const fields = createFieldReader(source.root, { source, at: '' }, known);
   const tls = fields.mapping('tls_server_config');
   const users = fields.mapping('basic_auth_users');
@@ -124,8 +127,11 @@ function parseUsers(source: ConfigSource, mapping: Mapping): ReadonlyMap<string,
  * configuration. Throws a UsageError for any other key.
  */
 export function readClientConfig(file: string, text: string) {
+  return withPasteHint(text, () => parseClientConfig(parseSource(file, text)));
+}
+
+function parseClientConfig(source: ConfigSource) {
   const known = ['tls_config', 'basic_auth', 'authorization'];
-  const source = parseSource(file, text);
   const fields = createFieldReader(source.root, { source, at: '' }, known);
   const [tls, auth] = [fields.mapping('tls_config'), fields.mapping('basic_auth')];
   const token = fields.mapping('authorization');

@@ -179,7 +179,7 @@ function checkScan({ table, observation, settings }: Evaluation): Result {
   if (coverage.kind === 'truncated') {
     return [
       'warn',
-      'the pod has more sockets than --scan-row-cap allows, so some peer connections may have been skipped',
+      'the pod has more sockets than the sidecar tracks, so some peer connections may have been skipped',
     ];
   }
   if (coverage.kind === 'listing' && coverage.isSharedHost)

@@ -18,7 +18,7 @@ test('the help of a command lists the options that have an effect on it', () => 
     const help = formatHelp(command, 100);
     for (const { name, type, default: byDefault, only = command } of SERVE_AND_SCAN_OPTIONS) {
       const listed = new RegExp(`^  (?:-\\w, )?--${name}(?: |$)`, 'm').test(help);
-      assert.equal(listed, only === command, `${command} --${name}`);
+      assert.equal(listed, only === command && !name.startsWith('scan-'), `${command} --${name}`);
       if (listed && byDefault !== undefined && type.form !== null)
         assert.ok(help.includes(`(${byDefault})`), name);
     }
@@ -50,14 +50,13 @@ test('a sentence about one command appears only in the help of that command', ()
   assert.deepEqual(findCommands('With --log'), ['diagnose']);
 });
 
-test('the help of serve and scan lists the common options first and the tuning options last', () => {
+test('the help of serve and scan lists the common options first, and no tuning option', () => {
   for (const command of ['serve', 'scan'] as const) {
     const groups = formatHelp(command, 100)
       .split('\n\n')
       .filter((part) => /^ {2}--/m.test(part));
     assert.match(groups.at(0) ?? '', /^Common options:.* --profile .* --replicas .* --ask /s);
-    assert.match(groups.at(-1) ?? '', /^Tuning .* --scan-row-cap /s);
-    assert.doesNotMatch(groups.slice(0, -1).join('\n'), /--scan-/);
+    assert.doesNotMatch(formatHelp(command, 100), /--scan-/);
   }
 });
 

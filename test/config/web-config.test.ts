@@ -157,3 +157,17 @@ test('an error in a web configuration quotes neither keys nor values', () => {
     );
   }
 });
+
+test('a no-break space that changes the structure is named, and one in a comment is harmless', () => {
+  const hash = `$2y$10$${'a'.repeat(53)}`;
+  assert.throws(
+    () => readWebConfig('web.yaml', `basic_auth_users:\n  admin:\u00A0${hash}\n`),
+    /line 2 has a no-break space/,
+  );
+  assert.throws(
+    () => readClientConfig('client.yaml', 'basic_auth:\n  username:\u00A0admin\n'),
+    /line 2 has a no-break space/,
+  );
+  const commented = `# The\u00A0users\nbasic_auth_users:\n  admin: ${hash}\n`;
+  assert.equal(readWebConfig('web.yaml', commented).users.size, 1);
+});

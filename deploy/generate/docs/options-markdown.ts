@@ -1,6 +1,6 @@
 import { describeOption, formatOptionSyntax } from '../../../src/commands/help.ts';
 import { COMMAND_HELP } from '../../../src/config/commands.ts';
-import { COMMANDS, SERVE_AND_SCAN_OPTIONS } from '../../../src/config/options.ts';
+import { COMMANDS, SERVE_AND_SCAN_OPTION_GROUPS } from '../../../src/config/options.ts';
 import { code, renderTable } from './markdown-table.ts';
 
 /** Lists the commands with the purpose and the exit codes that their help shows. */
@@ -16,7 +16,9 @@ export function renderCommands(): string {
 export function renderOptions(): string {
   return ([undefined, 'serve', 'scan'] as const)
     .map((only) => {
-      const own = SERVE_AND_SCAN_OPTIONS.filter((option) => option.only === only);
+      const own = Object.values(SERVE_AND_SCAN_OPTION_GROUPS)
+        .flat()
+        .filter((option) => option.only === only);
       const rows = own.map((option) => [
         code(formatOptionSyntax(option)),
         option.type.form === null || option.default === undefined ? '' : code(option.default),

@@ -95,12 +95,15 @@ export async function inject(args: readonly string[], io: InjectIo): Promise<num
 /** Decodes the input. A UTF-8 byte order mark is kept. UTF-16 input results in UTF-8 output. */
 function decode(bytes: Uint8Array, source: string): string {
   const encoding = getBOMEncoding(bytes) ?? 'utf-8';
+  const problem = `${source} is neither UTF-8 nor UTF-16 with a byte order mark; convert it to UTF-8`;
+  // YAML forbids NUL, but the parser would take such a text for one long string.
+  if (encoding === 'utf-8' && bytes.includes(0)) throw new UsageError(problem);
   try {
     return new TextDecoder(encoding, { fatal: true, ignoreBOM: encoding === 'utf-8' }).decode(
       bytes,
     );
   } catch {
-    throw new UsageError(`${source} is neither UTF-8 nor UTF-16; convert it to UTF-8`);
+    throw new UsageError(problem);
   }
 }
 

@@ -21,7 +21,8 @@ const UNKNOWN_REASONS = {
     'this host connects to its own peer ports, so several members may run on it, and the socket table does not show which connection belongs to which member: give each server its own network namespace',
   waiting:
     'data is queued on the connections to other members, but the input has no TCP timers to show whether they are stalled: provide the output of `ss -tano`',
-  truncated: 'the socket table exceeds --scan-row-cap, so relevant sockets may be missing',
+  truncated:
+    'the socket table has more connections than the sidecar tracks, so relevant sockets may be missing',
   oracle:
     'the quorum of this two-voter ensemble depends on the tiebreaker file (oraclePath), which quorum-probe does not read',
   'who-connects':

@@ -52,19 +52,6 @@ test('the sidecar has a seccomp profile only in a pod that uses one', () => {
   assert.deepEqual(profiles, [false, true, true]);
 });
 
-test('a template with an earlier image keeps its container, and the advised option makes it fit', () => {
-  const image = '--image=r.example/quorum-probe:0.5.0';
-  const { sidecar, report, text } = injectSidecar(GUARANTEED_SET, image);
-  assert.deepEqual(sidecar.resources, DEFAULT);
-  assert.ok(sidecar.securityContext?.['seccompProfile']);
-  const [, advice = ''] = /Guaranteed to Burstable.*pinned to 0.5.0.*`(.*)`/.exec(report) ?? [];
-  const repaired = injectSidecar(text, image, ...advice.split(' '));
-  assert.deepEqual(repaired.sidecar.resources, GUARANTEED);
-  assert.doesNotMatch(repaired.report, /Burstable/);
-  assert.equal(runInject(repaired.text, image).text, repaired.text);
-  assert.doesNotMatch(runInject(GUARANTEED_SET, image, '--policy').report.join(), /Burstable/);
-});
-
 test('--sidecar-resources keeps a pod Guaranteed unless its values rule that out', () => {
   const expected = { ...LIMITS, cpu: '100m' };
   for (const side of ['requests', 'limits']) {

@@ -399,6 +399,13 @@ const REFUSED: readonly (readonly [string, string | Uint8Array, readonly string[
     /not YAML or JSON.*rendered manifests/,
   ],
   ['bare carriage returns', 'a: 1\rb: 2\r', [], /carriage return/],
+  [
+    'a comment before JSON',
+    Buffer.from('// exported\n{\n  "kind": "StatefulSet"\n}\n'),
+    [],
+    /line 1 starts a comment, which JSON does not allow/,
+  ],
+  ['UTF-16 without a byte order mark', Buffer.from(SET, 'utf16le'), [], /convert it to UTF-8/],
   ['invalid UTF-8', new Uint8Array([0x61, 0xe9, 0x0a]), [], /is neither UTF-8 nor UTF-16/],
   [
     'exponential aliases',
