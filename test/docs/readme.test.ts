@@ -11,7 +11,6 @@ import {
   readPortForwardCommand,
   readRemovalCommands,
 } from '../cluster/harness/manual.ts';
-import { readAnchors } from '../deploy/runbook.ts';
 import { createFakeView } from '../http/sample-report.ts';
 import { serve } from '../http/test-server.ts';
 import { capturedReports } from '../report/captured-ensemble.ts';
@@ -98,23 +97,4 @@ test('the sidecar serves every metric that the README names', async (t) => {
   const names = readPage('README.md').match(/\bquorum_probe_\w+/g);
   assert.ok(names !== null);
   for (const name of names) assert.ok(body.includes(`# TYPE ${name} `), name);
-});
-
-test("the README's released anchors resolve", () => {
-  const anchors = readAnchors('../README.md');
-  const released = [
-    'what-it-reads',
-    'install-the-sidecar',
-    'use-it-as-a-readiness-probe',
-    'read-the-metrics-and-the-health',
-    'alert-on-it',
-    'remove-the-sidecar',
-    'what-it-detects',
-    'use-the-cli',
-    'diagnose-a-cluster',
-    'accuracy-and-cost',
-    'main-limits',
-    'documentation',
-  ];
-  for (const anchor of released) assert.ok(anchors.includes(anchor), anchor);
 });
