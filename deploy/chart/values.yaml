@@ -6,8 +6,6 @@ scrape:
   # PodMonitor or ConfigMap
   kind: PodMonitor
   interval: 15s
-  # Keeps only the series that the alerts, recording rules and dashboards use: about 60 % of them.
-  keepList: false
   # Labels that your Prometheus selects PodMonitors by.
   labels: {}
 

@@ -91,9 +91,13 @@ spec:
               or quorum_probe_finding{code="accepts-writes-alone"} == 1
             )
             or max by (cluster, namespace, ensemble) (quorum_probe_quorum_lost == 1)
-        # 1 for each reason for which a member reports failing writes.
+        # The value is 1 for each reason for which a member reports failing writes. The series of a reason disappears
+        # if its pod is replaced, so the other lines record its end while any sidecar answers.
         - record: cluster_namespace_ensemble_reason:quorum_probe_writes_failing:max
-          expr: max by (cluster, namespace, ensemble, reason) (quorum_probe_writes_failing)
+          expr: |-
+            max by (cluster, namespace, ensemble, reason) (quorum_probe_writes_failing)
+            or 0 * (max by (cluster, namespace, ensemble, reason) (last_over_time(cluster_namespace_ensemble_reason:quorum_probe_writes_failing:max[10m])) == 1)
+              and on (cluster, namespace, ensemble) quorum_probe_writes_blocked
         # 1 if any member is in a quorum. The timestamps exclude a value from an earlier scrape, which VictoriaMetrics
         # returns in place of NaN.
         - record: cluster_namespace_ensemble:quorum_probe_in_quorum:max

@@ -801,8 +801,11 @@ tests:
       - series: 'quorum_probe_writes_blocked{namespace="data",ensemble="redis",pod="redis-0"}'
         values: '0x3 1x11 0x24'
       - series: 'quorum_probe_writes_failing{namespace="data",ensemble="redis",pod="redis-0",reason="memory-full"}'
-        values: '0x7 1x7 0x24'
-      - series: 'quorum_probe_writes_failing{namespace="data",ensemble="redis",pod="redis-0",reason="save-failed"}'
+        values: '_x8 1x7 0x19 stale'
+      # A sidecar of release 0.10.0 exports every reason.
+      - series: 'quorum_probe_writes_failing{namespace="data",ensemble="redis",pod="redis-1",reason="memory-full"}'
+        values: '0x40'
+      - series: 'quorum_probe_writes_failing{namespace="data",ensemble="redis",pod="redis-1",reason="save-failed"}'
         values: '0x40'
     alert_rule_test:
       - eval_time: 1m45s
@@ -904,7 +907,7 @@ tests:
   - name: A missing peer does not page if the ensemble's records had another label until recently.
     interval: 15s
     input_series:
-      - series: 'cluster_namespace_ensemble:quorum_probe_in_quorum:max{namespace="data",ensemble="zk",statefulset="zk"}'
+      - series: 'cluster_namespace_ensemble:quorum_probe_in_quorum:max{namespace="data",ensemble="zk",removed="yes"}'
         values: '1x3 stale'
       - series: 'quorum_probe_in_quorum{namespace="data",ensemble="zk",pod="zk-2"}'
         values: '_x4 1x20'

@@ -60,21 +60,30 @@ export function createMetricsHandler(
   };
 }
 
+/** Prometheus looks back five minutes for a sample, so every scraper sees at least one of the zeros. */
+export const ENDED_SERIES_MS = 300_000;
+
+interface ExportedSample extends Sample {
+  /** The time of the first rendering after the series had ended. */
+  readonly endedAtMs?: number;
+}
+
 /** A registered metric and its latest samples. */
 interface RegisteredMetric {
   readonly definition: MetricDefinition;
-  samples: readonly Sample[];
+  samples: readonly ExportedSample[];
   readonly metric: Gauge | Counter;
 }
 
 /**
- * Creates a private registry that renders `definitions` in Prometheus text format 0.0.4. If a
- * metric cannot be collected, the scrape still succeeds: `onFailure` is called, gauges show NaN and
- * counters keep their last values. Calls to `render` must not overlap.
+ * Creates a private registry that renders `definitions` in Prometheus text format 0.0.4. A metric
+ * without samples is omitted. If a metric cannot be collected, the scrape still succeeds: `onFailure`
+ * is called, gauges show NaN and counters keep their last values. Calls to `render` must not overlap.
  */
 export function createMetricsRenderer(
   definitions: readonly MetricDefinition[],
   onFailure: () => void,
+  clock = (): number => performance.now(),
 ) {
   const registry = new Registry();
   const all = definitions.map((definition): RegisteredMetric => {
@@ -87,7 +96,7 @@ export function createMetricsRenderer(
     contentType: registry.contentType,
     async render(source: MetricsInput): Promise<string> {
       for (const entry of all) {
-        entry.samples = collectSamples(entry, source, onFailure);
+        entry.samples = collectSamples(entry, source, clock(), onFailure);
         // Reset the metric before setting its values. This removes series that no longer exist, and
         // prevents `inc` from adding a counter's new total to its old total.
         entry.metric.reset();
@@ -95,30 +104,54 @@ export function createMetricsRenderer(
           entry.metric.inc(labels, value ?? Number.NaN);
         }
       }
+      // prom-client would write 0 for a metric that has neither labels nor a sample.
+      const texts = await Promise.all(
+        all
+          .filter(({ samples }) => samples.length > 0)
+          .map(({ definition }) => registry.getSingleMetricAsString(definition.name)),
+      );
       // prom-client writes `Nan`, but the Prometheus text format specifies `NaN`.
-      return (await registry.metrics()).replaceAll(/ Nan$/gm, ' NaN');
+      return `${texts.join('\n\n')}\n`.replaceAll(/ Nan$/gm, ' NaN');
     },
   };
 }
 
 function collectSamples(
-  { definition: { type, samples }, samples: before }: RegisteredMetric,
+  { definition: { type, samples, endsWithZero }, samples: before }: RegisteredMetric,
   source: MetricsInput,
+  nowMs: number,
   onFailure: () => void,
-): readonly Sample[] {
+): readonly ExportedSample[] {
   try {
     const current = samples(source);
-    if (type === 'gauge' || current.every(({ value }) => value !== null)) return current;
-    // An unreadable counter keeps its last value, because a drop to 0 would look like a restart.
-    const last = new Map(before.map(({ labels, value }) => [JSON.stringify(labels), value]));
-    return current.map(({ labels, value }) => ({
-      labels,
-      value: value ?? last.get(JSON.stringify(labels)) ?? null,
-    }));
+    if (type === 'counter') return keepLastValues(before, current);
+    return endsWithZero ? [...current, ...listEndedSeries(before, current, nowMs)] : current;
   } catch {
     onFailure();
     return type === 'counter' ? before : before.map(({ labels }) => ({ labels, value: null }));
   }
+}
+
+/** An unreadable counter keeps its last value, because a drop to 0 would look like a restart. */
+function keepLastValues(before: readonly Sample[], current: readonly Sample[]): readonly Sample[] {
+  return current.flatMap((sample) =>
+    sample.value === null ? before.filter((last) => isSameSeries(last, sample)) : sample,
+  );
+}
+
+function listEndedSeries(
+  before: readonly ExportedSample[],
+  current: readonly Sample[],
+  nowMs: number,
+): readonly ExportedSample[] {
+  return before
+    .filter((last) => !current.some((sample) => isSameSeries(last, sample)))
+    .map(({ labels, endedAtMs = nowMs }) => ({ labels, value: 0, endedAtMs }))
+    .filter(({ endedAtMs }) => nowMs - endedAtMs < ENDED_SERIES_MS);
+}
+
+function isSameSeries(first: Sample, second: Sample): boolean {
+  return Object.entries(first.labels).every(([label, value]) => second.labels[label] === value);
 }
 
 /** Every metric that is served, in the order it is served and documented. */

@@ -44,8 +44,8 @@ const FULL = {
   throttledMs: 120_000,
   memory: { scrapes: 6_000, readersSeconds: 60 },
   fleet: [
-    { pods: 1_000, intervalSeconds: 15, isKeepList: false, rounds: 6 },
-    { pods: 5_000, intervalSeconds: 60, isKeepList: true, rounds: 4 },
+    { pods: 1_000, intervalSeconds: 15, rounds: 6 },
+    { pods: 5_000, intervalSeconds: 60, rounds: 4 },
   ],
 };
 const QUICK: typeof FULL = {
@@ -54,12 +54,7 @@ const QUICK: typeof FULL = {
   saturated: { warmUpMs: 20_000, runs: 1, durationMs: 40_000 },
   throttledMs: 20_000,
   memory: { scrapes: 600, readersSeconds: 10 },
-  fleet: FULL.fleet.map(({ isKeepList }) => ({
-    pods: 100,
-    intervalSeconds: 2,
-    isKeepList,
-    rounds: 4,
-  })),
+  fleet: [{ pods: 100, intervalSeconds: 2, rounds: 4 }],
 };
 
 const HELP = `npm run bench -- [--only installed,saturated,throttled,scan,memory,fleet,accuracy] [--against MAIN] [--quick]

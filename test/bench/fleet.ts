@@ -1,7 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { buildRuleFile } from '../../deploy/generate/prometheus/rules.ts';
 import { DEFAULT_SETTINGS } from '../../deploy/generate/prometheus/settings.ts';
-import { buildDefaultKeepList } from '../../deploy/generate/scraping.ts';
 import { createFakeFleet, type Fleet } from '../fleet/fleet.ts';
 import { serveTargets } from '../fleet/targets.ts';
 import { type LocalPrometheus, startPrometheus } from '../support/prometheus.ts';
@@ -13,7 +12,6 @@ import { formatMeasurement, markdown, median } from './table.ts';
 export interface FleetPlan {
   readonly pods: number;
   readonly intervalSeconds: number;
-  readonly isKeepList: boolean;
   /** The number of scrapes of each pod, first with a quorum and then again without one. */
   readonly rounds: number;
 }
@@ -42,7 +40,7 @@ export async function benchFleet(plans: readonly FleetPlan[]): Promise<string> {
   for (const plan of plans) {
     const { healthy, lost } = await measureFleet(plan);
     rows.push([
-      `${plan.pods} pods each ${plan.intervalSeconds} s, ${plan.isKeepList ? 'keep-list' : 'all series'}`,
+      `${plan.pods} pods each ${plan.intervalSeconds} s`,
       `${healthy.series}`,
       formatMeasurement(healthy.residentMiB),
       formatMeasurement(lost.residentMiB),
@@ -79,7 +77,7 @@ export async function measureFleet(
     const prometheus = await startPrometheus({
       global: everySeconds(plan.intervalSeconds),
       rules: buildRuleFile(DEFAULT_SETTINGS),
-      scrape_configs: [scrapeConfig(fleet, targets.port, plan.isKeepList)],
+      scrape_configs: [scrapeConfig(fleet, targets.port)],
     });
     try {
       await allScraped(prometheus, plan);
@@ -103,14 +101,13 @@ function everySeconds(seconds: number): Record<string, string> {
   };
 }
 
-function scrapeConfig(fleet: Fleet, port: number, isKeepList: boolean): unknown {
+function scrapeConfig(fleet: Fleet, port: number): unknown {
   return {
     job_name: DEFAULT_SETTINGS.job,
     static_configs: fleet.pods.map(({ path, labels }) => ({
       targets: [`127.0.0.1:${port}`],
       labels: { ...labels, __metrics_path__: path },
     })),
-    ...(isKeepList ? { metric_relabel_configs: buildDefaultKeepList() } : {}),
   };
 }
 

@@ -95,19 +95,6 @@ test('without the operator, scraping and rules are ConfigMaps', needsHelm, () =>
   );
 });
 
-test('scrape.keepList renders the keep-list variants from deploy/', needsHelm, () => {
-  const keepList = 'scrape.keepList=true';
-  const monitor = rendered(keepList).find(({ kind }) => kind === 'PodMonitor');
-  assert.deepEqual(
-    specOf.parse(monitor).spec,
-    specOf.parse(checkedIn('prometheus/podmonitor-keep-list.yaml')).spec,
-  );
-  assert.deepEqual(
-    parse(held(rendered(keepList, ...WITHOUT_OPERATOR), 'quorum-probe.scrape.yaml')),
-    checkedIn('prometheus/scrape-config-keep-list.yaml'),
-  );
-});
-
 test('the chart uses the runbook URL and the scrape interval from its values', needsHelm, () => {
   const url = 'https://wiki.example.org/quorum';
   const text = JSON.stringify(rendered(`rules.runbookUrl=${url}`, 'scrape.interval=30s'));
@@ -135,6 +122,7 @@ test('rules.keepFiringFor=false omits keep_firing_for', needsHelm, () => {
 
 test('stored values for removed features have no effect', needsHelm, () => {
   const stored = [
+    'scrape.keepList=true',
     'networkPolicy.enabled=false',
     'networkPolicy.namespaces={a,b}',
     'networkPolicy.prometheusNamespace=monitoring',

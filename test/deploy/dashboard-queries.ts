@@ -1,6 +1,6 @@
 import { generateDashboardFiles } from '../../deploy/generate/grafana/generate.ts';
-import { type DashboardQuery, extractQueries } from '../../deploy/generate/grafana/queries.ts';
 import { DEFAULT_SETTINGS } from '../../deploy/generate/prometheus/settings.ts';
+import { type DashboardQuery, extractQueries } from './extract-queries.ts';
 
 /** Every query of the dashboards, with Grafana's variables in it. */
 export function listDashboardQueries(): readonly DashboardQuery[] {

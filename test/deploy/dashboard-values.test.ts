@@ -20,7 +20,10 @@ const VARIABLES = {
   __interval_ms: '60000',
 };
 
-/** Returns the value that a panel shows in the last minute. Each series has one value per minute. */
+/**
+ * Returns the value that a panel shows in the last minute. Each series has one value per minute, and a key of the
+ * form `metric` or `metric,label="value"`.
+ */
 function readPanel(title: string, values: Readonly<Record<string, string>>): number {
   const query = listDashboardQueries().find(({ at }) => at.includes(title));
   assert.ok(query, title);
@@ -28,14 +31,14 @@ function readPanel(title: string, values: Readonly<Record<string, string>>): num
     rules: readFileSync(join(deployFolder, 'prometheus/rules.yaml'), 'utf8'),
     query: `label_replace(${expandVariables(query, VARIABLES)}, "panel", "yes", "", "")`,
     series: Object.entries(values).map(([metric, text]) => ({
-      series: `quorum_probe_${metric}{namespace="data",ensemble="db",pod="db-0"}`,
+      series: `quorum_probe_${metric.replace(/^\w+/, '$&{namespace="data",ensemble="db",pod="db-0"')}}`,
       values: text,
     })),
     stepSeconds: 60,
     evaluationSeconds: 60,
     evaluations: MINUTES,
   });
-  return Number(/panel="yes"\} ([^,]+)/.exec(results.at(-1) ?? '')?.[1]);
+  return Number(/panel="yes"[^}]*\} ([^,]+)/.exec(results.at(-1) ?? '')?.[1]);
 }
 
 test('the time before the installation is neither downtime nor observed', { skip }, () => {
@@ -53,6 +56,20 @@ test('a lost quorum and blocked writes are downtime, but an unknown state is not
 test('the fleet counts an ensemble whose writes are blocked despite a quorum', { skip }, () => {
   assert.equal(readPanel('Writes failing', { in_quorum: '1x15', writes_blocked: '0x15' }), 0);
   assert.equal(readPanel('Writes failing', { in_quorum: '1x15', writes_blocked: '1x15' }), 1);
+});
+
+test('the panel of sockets shows a state only while it has sockets', { skip }, () => {
+  const series = 'sockets,port="2888",state="established"';
+  assert.equal(readPanel('Sockets', { [series]: '2x15' }), 2);
+  assert.equal(readPanel('Sockets', { [series]: '2x13 0 0' }), Number.NaN);
+});
+
+test('the panel of errors counts the first error of a kind, but only for ten minutes', {
+  skip,
+}, () => {
+  const series = 'scan_errors_total,reason="netlink-failed"';
+  assert.equal(readPanel('Errors of the probes', { [series]: '_x12 1 1 1 1' }), 1);
+  assert.equal(readPanel('Errors of the probes', { [series]: '1x15' }), 0);
 });
 
 test('no subquery over the whole period has a fixed step, which VictoriaMetrics limits to 34 days', () => {

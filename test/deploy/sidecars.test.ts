@@ -84,9 +84,7 @@ test('the PodMonitor scrapes the second probe of a pod too, by the name of its p
   const ports = SECOND.flatMap((path) =>
     named.parse(readSecondProbe(path)).ports.map(({ name }) => name),
   );
-  for (const file of ['podmonitor.yaml', 'podmonitor-keep-list.yaml']) {
-    const text = readFileSync(join(deployFolder, 'prometheus', file), 'utf8');
-    const scraped = monitor.parse(parse(text)).spec.podMetricsEndpoints.map(({ port }) => port);
-    assert.deepEqual(scraped, ['quorum-probe', ...ports], file);
-  }
+  const text = readFileSync(join(deployFolder, 'prometheus/podmonitor.yaml'), 'utf8');
+  const scraped = monitor.parse(parse(text)).spec.podMetricsEndpoints.map(({ port }) => port);
+  assert.deepEqual(scraped, ['quorum-probe', ...ports]);
 });

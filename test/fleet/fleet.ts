@@ -1,9 +1,4 @@
-import {
-  createPodMetricsRenderer,
-  type IncreasingMetricValues,
-  MEMBERS,
-  type PodState,
-} from './pods.ts';
+import { type IncreasingMetricValues, MEMBERS, type PodState, renderPodMetrics } from './pods.ts';
 
 /** Fake pods in ensembles of three, which can all lose their quorum at once. */
 export interface Fleet {
@@ -69,9 +64,7 @@ export async function createFakeFleet(count: number): Promise<Fleet> {
 
 function renderTemplates(stateOf: (index: number) => Omit<PodState, 'member'>): Promise<string[]> {
   return Promise.all(
-    MEMBERS.map((member, index) =>
-      createPodMetricsRenderer()({ member, ...stateOf(index) }, PLACEHOLDERS),
-    ),
+    MEMBERS.map((member, index) => renderPodMetrics({ member, ...stateOf(index) }, PLACEHOLDERS)),
   );
 }
 

@@ -4,6 +4,7 @@ import { createMetricsRenderer, METRICS } from '../../src/http/metrics.ts';
 import type { SidecarCounters } from '../../src/model/agent-view.ts';
 import type { Report } from '../../src/model/report.ts';
 import { FINDING_CODES, type FindingCode } from '../../src/problems/findings.ts';
+import { createResponses, ENVOY, VITALS } from '../http/metrics/sample-sources.ts';
 import {
   BUILD,
   createCheck,
@@ -28,6 +29,7 @@ export interface PodState {
   readonly primaryOf?: string;
   readonly margin?: number;
   readonly stalled?: number;
+  readonly hasProxy?: boolean;
   readonly findings?: readonly FindingCode[];
   readonly lastScanSecondsAgo?: number;
   readonly certificate?: Report['certificate'];
@@ -42,16 +44,15 @@ export interface IncreasingMetricValues {
   readonly logLinesDropped: number;
 }
 
-/** Renders a pod's metrics with the agent's own code. */
-export function createPodMetricsRenderer(): (
+/** Renders the first scrape of a pod with the agent's own code. */
+export function renderPodMetrics(
   state: PodState,
   growing: IncreasingMetricValues,
-) => Promise<string> {
-  const failed = (): never => {
+): Promise<string> {
+  const { render } = createMetricsRenderer(METRICS, () => {
     throw new Error('a metric could not be collected');
-  };
-  const { render } = createMetricsRenderer(METRICS, failed);
-  return (state, growing) => render(buildMetricsInput(state, growing));
+  });
+  return render(buildMetricsInput(state, growing));
 }
 
 function buildMetricsInput(state: PodState, growing: IncreasingMetricValues): MetricsInput {
@@ -83,6 +84,7 @@ function buildMetricsInput(state: PodState, growing: IncreasingMetricValues): Me
 function buildReport(state: PodState, { nowSeconds }: IncreasingMetricValues): Report {
   const { member, role, inQuorum, margin, bootstrap = false, findings = [] } = state;
   const isLeader = role === 'leader';
+  const peers = MEMBERS.filter((name) => name !== member);
   const { ports, scan } = createLeaderReport();
   const at = new Date((nowSeconds - (state.lastScanSecondsAgo ?? 0)) * 1000).toISOString();
   const base = inQuorum === false ? createLookingReport : createLeaderReport;
@@ -115,13 +117,17 @@ function buildReport(state: PodState, { nowSeconds }: IncreasingMetricValues): R
       ...port,
       links: { ...port.links, stalled: port.role === 'quorum' ? (state.stalled ?? 0) : 0 },
     })),
-    peers: MEMBERS.filter((name) => name !== member).map((name, index) => ({
+    peers: peers.map((name, index) => ({
       name,
       addresses: [],
       status: isLeader ? (index < (margin ?? 1) + 1 ? 'linked' : 'missing') : 'unknown',
       reach: 'unknown',
-      vitals: null,
+      vitals: VITALS,
     })),
+    asked: {
+      ...createResponses(isLeader ? 'leader' : 'follower', peers),
+      envoy: state.hasProxy ? ENVOY : null,
+    },
     certificate: state.certificate ?? null,
     scan: { ...scan, at },
   });

@@ -1,17 +1,19 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
-import { test } from 'node:test';
-import { SCAN_ERRORS } from '../../src/model/agent-view.ts';
+import { type TestContext, test } from 'node:test';
+import type { Report } from '../../src/model/report.ts';
 import { TCP_STATES } from '../../src/model/socket.ts';
-import { FINDING_CODES, FINDING_SEVERITIES } from '../../src/problems/findings.ts';
+import { FINDING_CODES } from '../../src/problems/findings.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
 import { listCheckNames } from '../../src/report/checks.ts';
 import { skipWithout, toolPath } from '../support/tools.ts';
-import { formatSeriesKey, parseExposition } from './metrics/parse.ts';
+import { formatSeriesKey, parseExposition, type Series } from './metrics/parse.ts';
+import { createResponses, VITALS } from './metrics/sample-sources.ts';
 import { connectRawClient, formatRequest, type RawClient } from './raw-client.ts';
 import {
   createBlankReport,
+  createCheck,
   createFakeView,
   createLeaderReport,
   createLookingReport,
@@ -23,13 +25,17 @@ import { serve, waitUntil } from './test-server.ts';
 
 const GOLDEN = new URL('../fixtures/http/metrics.txt', import.meta.url);
 
-/** Lists the documented series on which alerts may depend. */
-function listDocumentedSeries(): string[] {
+/** Lists the series that every sidecar exports from its first scrape. */
+function listPermanentSeries(): string[] {
   const names: string[] = [];
   const add = (name: string, labels: Record<string, string> = {}) => {
     names.push(formatSeriesKey({ name: `quorum_probe_${name}`, labels }));
   };
-  for (const name of ['ready', 'in_quorum', 'bootstrap', 'voters', 'majority', 'quorum_margin']) {
+  for (const name of [
+    ...['ready', 'in_quorum', 'bootstrap', 'voters', 'majority', 'quorum_margin'],
+    ...['writes_blocked', 'quorum_lost', 'quorum_losses_total', 'primary', 'primary_group'],
+    ...['scan_duration_seconds', 'last_scan_timestamp_seconds', 'log_lines_dropped_total'],
+  ]) {
     add(name);
   }
   for (const verdict of ['healthy', 'degraded', 'broken', 'unknown']) {
@@ -38,63 +44,30 @@ function listDocumentedSeries(): string[] {
   for (const role of 'leader learner looking standalone absent member unknown'.split(' ')) {
     add('member_role', { role });
   }
-  for (const check of WATCHED.checks) {
-    for (const status of ['pass', 'warn', 'fail', 'unknown']) {
-      add('check', { check, status });
-    }
-  }
-  for (const { code, severity } of FINDING_SEVERITIES) {
-    add('finding', { code, severity });
-  }
+  add('finding', { code: 'accepts-writes-alone', severity: 'critical' });
+  add('finding', { code: 'replication-broken', severity: 'warning' });
   for (const { port, role } of WATCHED.ports) {
     const labels = { port: String(port), port_role: role };
-    for (const name of [
-      'listening',
-      'links_expected',
-      'stalled_links',
-      'accept_queue',
-      'unread_bytes',
-      'unacked_bytes',
-      'link_opened_total',
-      'link_lost_total',
-    ]) {
-      add(name, labels);
-    }
-    for (const reach of ['wildcard', 'pod', 'loopback']) {
-      add('listener_reach', { ...labels, reach });
-    }
+    add('listening', labels);
     for (const state of TCP_STATES) {
       add('sockets', { ...labels, state });
-    }
-    for (const direction of ['inbound', 'outbound']) {
-      add('links', { ...labels, direction });
     }
   }
   for (const peer of PEERS) {
     add('peer_linked', { peer });
   }
-  for (const name of 'attempt_fails estab_resets retrans_segs out_rsts listen_overflows listen_drops timeouts'.split(
-    ' ',
-  )) {
-    add(`tcp_${name}_total`);
-  }
   for (const reason of ['start', 'change', 'max-age', 'confirm']) {
     add('scans_total', { reason });
   }
-  for (const reason of SCAN_ERRORS) {
-    add('scan_errors_total', { reason });
-  }
-  add('scan_duration_seconds');
-  add('last_scan_timestamp_seconds');
   add('build_info', { version: '1.2.3', node: 'v20.20.2' });
   return names;
 }
 
-test('a scrape before the first scan has every documented series exactly once', async (t) => {
+test('a scrape before the first scan has every permanent series exactly once', async (t) => {
   const { get } = await serve(t, createFakeView(createBlankReport()));
   const keys = parseExposition((await get('/metrics')).body).map(formatSeriesKey);
   assert.equal(new Set(keys).size, keys.length);
-  for (const key of listDocumentedSeries()) {
+  for (const key of listPermanentSeries()) {
     assert.ok(keys.includes(key), key);
   }
 });
@@ -108,30 +81,102 @@ test('unknown values before the first scan are not reported as 0', async (t) => 
     'quorum_probe_listening{port=2888,port_role=quorum}',
     'quorum_probe_sockets{port=2888,port_role=quorum,state=established}',
     'quorum_probe_peer_linked{peer=zk-0.zk}',
-    'quorum_probe_tcp_out_rsts_total',
   ]) {
     assert.equal(values.get(key), 'NaN', key);
   }
+  assert.equal(values.get('quorum_probe_tcp_out_rsts_total'), undefined);
   assert.equal(values.get('quorum_probe_ready'), '0');
   assert.equal(values.get('quorum_probe_check{check=scan,status=unknown}'), '1');
   assert.equal(values.get('quorum_probe_last_scan_timestamp_seconds'), '0');
 });
 
-test('the number of series does not depend on the state and stays within the documented limit', async (t) => {
+/** Scrapes a healthy ZooKeeper follower without a mesh, whose sockets are read through netlink. */
+async function scrapeFollower(
+  t: TestContext,
+  peers: readonly string[],
+  asked: Report['asked'],
+): Promise<readonly Series[]> {
+  const checks = listCheckNames(zookeeper);
+  const leader = createLeaderReport();
+  const report = createLeaderReport({
+    role: 'learner',
+    mesh: { kind: 'none', inbound: 'unknown' },
+    checks: checks.map((name) => createCheck(name)),
+    ports: leader.ports.map(({ listener, links, ...port }) => ({
+      ...port,
+      listener: listener && port.role !== 'quorum' ? { ...listener, acceptQueueLimit: 50 } : null,
+      links: { ...links, expected: port.role === 'client' ? null : 1 },
+    })),
+    peers: leader.peers.map((peer) => ({ ...peer, vitals: VITALS })),
+    asked,
+  });
   const ports = zookeeper.ports.flatMap(({ role, ports }) => ports.map((port) => ({ port, role })));
-  const seriesWith = async (peers: readonly string[]): Promise<number> => {
-    const view = createFakeView();
-    const { get } = await serve(t, view, {
-      watched: { ports, checks: listCheckNames(zookeeper), peers },
-    });
-    const leader = parseExposition((await get('/metrics')).body).map(formatSeriesKey);
-    view.current = createLookingReport();
-    assert.deepEqual(parseExposition((await get('/metrics')).body).map(formatSeriesKey), leader);
-    return leader.length;
+  const { get } = await serve(t, createFakeView(report), { watched: { ports, checks, peers } });
+  return parseExposition((await get('/metrics')).body);
+}
+
+const NOTHING_ASKED = { srvr: null, envoy: null, peers: null };
+const TWO_PEERS = PEERS.slice(0, 2);
+
+for (const [options, asked] of [
+  ['without --ask', NOTHING_ASKED],
+  ['with --ask server,peers', createResponses('follower', TWO_PEERS)],
+] as const) {
+  test(`a ZooKeeper follower of three has at most 180 series ${options}`, async (t) => {
+    const series = await scrapeFollower(t, TWO_PEERS, asked);
+    t.diagnostic(`${series.length} series`);
+    assert.ok(series.length <= 180, `${series.length} series`);
+    assert.equal(series.filter(({ name }) => name === 'quorum_probe_sockets').length, 44);
+  });
+}
+
+test('each further member adds eight series', async (t) => {
+  const three = await scrapeFollower(t, TWO_PEERS, createResponses('follower', TWO_PEERS));
+  const five = await scrapeFollower(t, PEERS, createResponses('follower', PEERS));
+  assert.equal(five.length, three.length + 2 * 8);
+});
+
+test('sources that are not queried have no series, and an unused port has only two metrics', async (t) => {
+  const series = await scrapeFollower(t, TWO_PEERS, NOTHING_ASKED);
+  const optional = /_(server|proxy|mtls|peer_probe|data|commits|certificate)_|_stopping$|_failing$/;
+  assert.deepEqual(
+    series.filter(({ name }) => optional.test(name)),
+    [],
+  );
+  assert.deepEqual(
+    new Set(series.filter(({ labels }) => labels['port'] === '2281').map(({ name }) => name)),
+    new Set(['quorum_probe_sockets', 'quorum_probe_listening']),
+  );
+});
+
+test('a port that has had connections to other members keeps its series without a socket', async (t) => {
+  const ports = createLeaderReport().ports.map((port) => ({
+    ...port,
+    listener: null,
+    links: { inbound: 0, outbound: 0, stalled: 0, connecting: 0, expected: null },
+    states: {},
+  }));
+  const { get } = await serve(t, createFakeView(createLookingReport({ ports })));
+  const values = parseValues((await get('/metrics')).body);
+  assert.equal(values.get('quorum_probe_stalled_links{port=2888,port_role=quorum}'), '0');
+  assert.equal(values.get('quorum_probe_link_lost_total{port=2888,port_role=quorum}'), '5');
+});
+
+test('a finding and a reason for failing writes end with the value 0', async (t) => {
+  const quorum = { ...createLookingReport().quorum, writesFailing: 'memory-full' } as const;
+  const view = createFakeView(createLookingReport({ quorum }));
+  const { get } = await serve(t, view);
+  const readValues = async () => {
+    const values = parseValues((await get('/metrics')).body);
+    return [
+      'quorum_probe_finding{code=no-quorum,severity=critical}',
+      'quorum_probe_writes_failing{reason=memory-full}',
+      'quorum_probe_check{check=quorum-link,status=fail}',
+    ].map((key) => values.get(key));
   };
-  const three = await seriesWith(PEERS.slice(0, 2));
-  assert.ok(three <= 380, `${three} series`);
-  assert.equal(await seriesWith(PEERS.slice(0, 4)), three + 2 * 9);
+  assert.deepEqual(await readValues(), ['1', '1', '1']);
+  view.current = createLeaderReport();
+  assert.deepEqual(await readValues(), ['0', '0', undefined]);
 });
 
 test("a leader's metrics match the golden file, except for the process metrics", async (t) => {
@@ -175,9 +220,9 @@ test('a finding and a failed check are seen in their series', async (t) => {
   const { get } = await serve(t, createFakeView(createLookingReport()));
   const values = parseValues((await get('/metrics')).body);
   assert.equal(values.get('quorum_probe_finding{code=no-quorum,severity=critical}'), '1');
-  assert.equal(values.get('quorum_probe_finding{code=stalled-link,severity=warning}'), '0');
+  assert.equal(values.get('quorum_probe_finding{code=stalled-link,severity=warning}'), undefined);
   assert.equal(values.get('quorum_probe_check{check=quorum-link,status=fail}'), '1');
-  assert.equal(values.get('quorum_probe_check{check=quorum-link,status=pass}'), '0');
+  assert.equal(values.get('quorum_probe_check{check=quorum-link,status=pass}'), undefined);
   assert.equal(values.get('quorum_probe_ready'), '0');
   assert.equal(values.get('quorum_probe_quorum_margin'), 'NaN');
   assert.equal(values.get('quorum_probe_member_role{role=looking}'), '1');
@@ -216,7 +261,7 @@ test('a metric that cannot be collected is counted and leaves the others alone',
   const before = parseExposition((await get('/metrics')).body).map(formatSeriesKey);
   view.totals = () => ({
     ...TOTALS,
-    get linksOpened(): never {
+    get linksLost(): never {
       throw new Error('lost');
     },
   });
@@ -232,7 +277,7 @@ test('a metric that cannot be collected is counted and leaves the others alone',
   assert.deepEqual(parseExposition(body).map(formatSeriesKey), before);
   const values = parseValues(body);
   assert.equal(values.get('quorum_probe_mesh_info{inbound=passthrough,kind=istio-sidecar}'), 'NaN');
-  assert.equal(values.get('quorum_probe_link_opened_total{port=2888,port_role=quorum}'), '9');
+  assert.equal(values.get('quorum_probe_link_lost_total{port=2888,port_role=quorum}'), '5');
   assert.equal(values.get('quorum_probe_ready'), '1');
 });
 

@@ -82,8 +82,8 @@ test('an unprivileged agent switches to netlink once it agrees with /proc', {
   assert.equal(report.scan.error, null);
   const metrics = await agent.get('/metrics');
   assert.match(metrics, /^quorum_probe_scan_source\{source="netlink"\} 1$/m);
-  assert.match(metrics, /^quorum_probe_scan_source\{source="proc"\} 0$/m);
-  assert.match(metrics, /^quorum_probe_scan_errors_total\{reason="netlink-failed"\} 0$/m);
+  assert.doesNotMatch(metrics, /source="proc"/);
+  assert.doesNotMatch(metrics, /reason="netlink-failed"/);
   await agent.ends();
 });
 
@@ -135,7 +135,9 @@ test('if koffi is not installed, /proc is used without an error', {
   const agent = await startSidecar(t, { program: withoutKoffi(t) });
   const report = await waitForLogLineAndScan(agent, ({ msg }) => msg === 'socket source');
   assert.equal(report.scan.source, 'proc');
-  assert.match(await agent.get('/metrics'), /scan_errors_total\{reason="netlink-failed"\} 0$/m);
+  const metrics = await agent.get('/metrics');
+  assert.match(metrics, /^quorum_probe_scan_source\{source="proc"\} 1$/m);
+  assert.doesNotMatch(metrics, /reason="netlink-failed"/);
   await agent.ends();
   const lines = agent.log.lines.filter(({ msg }) => msg === 'socket source');
   assert.equal(lines.length, 1);

@@ -1,7 +1,7 @@
 {{- with .Values.scrape }}
 {{- if .enabled }}
 {{- if eq .kind "PodMonitor" }}
-{{- $monitor := $.Files.Get (printf "files/podmonitor%s.yaml" (ternary "-keep-list" "" .keepList)) | fromYaml }}
+{{- $monitor := $.Files.Get "files/podmonitor.yaml" | fromYaml }}
 {{- range $monitor.spec.podMetricsEndpoints }}
 {{- $_ := set . "interval" $.Values.scrape.interval }}
 {{- end }}
@@ -17,7 +17,7 @@ metadata:
 spec:
   {{- toYaml $monitor.spec | nindent 2 }}
 {{- else }}
-{{- $scrape := $.Files.Get (printf "files/scrape-config%s.yaml" (ternary "-keep-list" "" .keepList)) | fromYaml }}
+{{- $scrape := $.Files.Get "files/scrape-config.yaml" | fromYaml }}
 {{- range $scrape.scrape_configs }}
 {{- $_ := set . "scrape_interval" $.Values.scrape.interval }}
 {{- end }}

@@ -24,7 +24,7 @@ export function buildEnsembleDashboard(settings: RuleSettings): string {
   builder.links([buildFleetLink(), ...buildRunbookLinks(settings)]);
   return serializeDashboard(builder, {
     Ensemble: buildSummaryRow(scope),
-    Links: buildLinkRow(scope),
+    'Sockets and links': buildLinkRow(scope),
     Peers: buildPeerRow(scope),
     'Network and queues': buildNetworkRow(scope),
     Transitions: buildTransitionRow(scope),

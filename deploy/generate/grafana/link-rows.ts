@@ -6,9 +6,21 @@ import { LINKED } from './states.ts';
 /** Excludes client ports, which have no expected number of connections. */
 const PEERS_ONLY = 'port_role!="client"';
 
-/** Builds the row about connections between members. */
+/** Builds the row about sockets and the connections between members. */
 export function buildLinkRow({ select }: QueryScope): Panels {
   return [
+    buildChart({
+      title: 'Sockets',
+      description:
+        'The sockets in each pod by port and TCP state, including those of a mesh proxy. A state has a line only while it has sockets.',
+      columns: 24,
+      queries: [
+        {
+          expr: `max by (pod, port, state) (${select('sockets')}) > 0`,
+          legend: '{{pod}} {{port}} {{state}}',
+        },
+      ],
+    }),
     buildChart({
       title: 'Links',
       description:

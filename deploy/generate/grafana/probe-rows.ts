@@ -155,6 +155,7 @@ function buildScanPanels({ select }: QueryScope): Panels {
 }
 
 function buildResourcePanels({ select, selectTarget }: QueryScope): Panels {
+  const errors = select('scan_errors_total');
   return [
     buildChart({
       title: 'Memory of the probes',
@@ -187,7 +188,8 @@ function buildResourcePanels({ select, selectTarget }: QueryScope): Panels {
       columns: 8,
       queries: [
         {
-          expr: `sum by (reason) (increase(${select('scan_errors_total')}[10m]))`,
+          // A series begins with its first error, which increase() would miss.
+          expr: `sum by (reason) ((${errors} unless last_over_time(${errors}[10m] offset 10m)) or increase(${errors}[10m]))`,
           legend: '{{reason}}',
         },
       ],

@@ -6,8 +6,10 @@ import { type AlertContext, type Page, SPLIT_BRAIN_CAUTION } from './alert.ts';
 import { countConcurrentWriters, FREQUENT_SAMPLES } from './concurrent-writers.ts';
 import { listCurrentFindings, listPodsOutOfQuorum, listPodsWith } from './member-lists.ts';
 import {
+  EVIDENCE_WINDOW,
   QUORUM_LOST,
   selectContradiction,
+  selectWritesFailing,
   WRITES_ALONE,
   WRITES_BLOCKED,
 } from './outage-records.ts';
@@ -22,8 +24,6 @@ export const PAGING_INTERVAL = '30s';
 const UNBROKEN = '1m';
 /** A page outlasts short recoveries, restarts of the sidecars, and a change from one reason to another. */
 const KEEP_FIRING_FOR = '3m';
-/** If no sidecar gives evidence any more, the last evidence counts for this long. */
-const EVIDENCE_WINDOW = '10m';
 
 type OutagePage = Omit<Page, 'severity' | 'keepFiringFor'>;
 
@@ -143,7 +143,7 @@ function buildWritesFailingAlert(context: AlertContext): OutagePage {
     comment:
       'A sidecar has seen blocked writes for a minute, or repeatedly, and has named the reason. The second line continues the alert for ten minutes if all scrapes then fail.',
     expr: [
-      `${writesFailing.expr} == 1`,
+      `${selectWritesFailing(settings)} == 1`,
       `or on ${formatLabels(settings, 'reason')} last_over_time(${writesFailing.record}[${EVIDENCE_WINDOW}]) == 1`,
     ].join('\n'),
     summary: `Writes to ${ensemble} are failing: {{ $labels.reason }}.`,

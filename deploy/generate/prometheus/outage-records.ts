@@ -23,6 +23,8 @@ export type OutageRecords = Readonly<
 
 type Inputs = MemberRecords & ReplicaRecords;
 
+/** If no sidecar gives evidence any more, the last evidence counts for this long. */
+export const EVIDENCE_WINDOW = '10m';
 export const QUORUM_LOST = 'quorum_probe_quorum_lost';
 /** This state has its own page, because the usual repair of a lost quorum would discard writes. */
 export const WRITES_ALONE = `quorum_probe_finding{${matchFindings('QuorumLost')}}`;
@@ -43,11 +45,7 @@ export function buildOutageRecords(settings: RuleSettings, inputs: Inputs): Outa
       record: `${level}:quorum_probe_quorum_lost:max`,
       expr: `0 * max by ${ensemble} ${selectContradiction(settings, { ...inputs, inMaintenance }, WRITES_ALONE)}\nor ${maxBy(settings, [], `${QUORUM_LOST} == 1`)}`,
     },
-    writesFailing: {
-      comment: '1 for each reason for which a member reports failing writes.',
-      record: `${level}_reason:quorum_probe_writes_failing:max`,
-      expr: maxBy(settings, ['reason'], 'quorum_probe_writes_failing'),
-    },
+    writesFailing: buildWritesFailingRecord(settings),
     concurrentWriters: buildConcurrentWritersRecord(settings),
     hasQuorum,
     writable: {
@@ -114,6 +112,26 @@ function buildMaintenanceRecord(
       `  or max_over_time(${up.record}[1d]) == 1 and on ${ensemble} ${QUORUM_LOST} == 0`,
       `    unless ${readyReplicas.record} == 0`,
       ')',
+    ].join('\n'),
+  };
+}
+
+/** Selects the reasons for which a member reports failing writes, or has just stopped doing so. */
+export function selectWritesFailing(settings: RuleSettings): string {
+  return maxBy(settings, ['reason'], 'quorum_probe_writes_failing');
+}
+
+function buildWritesFailingRecord(settings: RuleSettings): RecordingRule {
+  const record = `${settings.by.join('_')}_reason:quorum_probe_writes_failing:max`;
+  const lastValue = maxBy(settings, ['reason'], `last_over_time(${record}[${EVIDENCE_WINDOW}])`);
+  return {
+    comment:
+      'The value is 1 for each reason for which a member reports failing writes. The series of a reason disappears if its pod is replaced, so the other lines record its end while any sidecar answers.',
+    record,
+    expr: [
+      selectWritesFailing(settings),
+      `or 0 * (${lastValue} == 1)`,
+      `  and on ${formatLabels(settings)} ${WRITES_BLOCKED}`,
     ].join('\n'),
   };
 }

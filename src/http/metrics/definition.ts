@@ -36,7 +36,7 @@ export interface Sample {
   readonly labels: Readonly<Record<string, string | number>>;
   /**
    * The sample's value, or `null` if it is unknown. For an unknown value, a gauge shows NaN and a
-   * counter keeps its last value.
+   * counter keeps its last value, or is omitted if it has none.
    */
   readonly value: number | null;
 }
@@ -44,6 +44,11 @@ export interface Sample {
 /** The label names of a metric and the function that collects its samples. */
 export interface MetricSeriesDefinition {
   readonly labels: readonly string[];
+  /**
+   * Whether a series that has ended is exported as 0 for a while. Alerts need that on stores without
+   * staleness markers, which would otherwise return the series' last value for five more minutes.
+   */
+  readonly endsWithZero?: true;
   samples(source: MetricsInput): readonly Sample[];
 }
 
@@ -59,9 +64,9 @@ export interface MetricDefinition extends MetricSeriesDefinition {
 
 /**
  * The value of a metric sample. A boolean is exported as 0 or 1, and `null` means that the value is
- * currently unknown.
+ * currently unknown. `undefined` means that the series does not apply to this pod, and omits it.
  */
-type Value = number | boolean | null;
+export type Value = number | boolean | null | undefined;
 
 /** Either labelled series, or a function that returns the value of an unlabelled metric. */
 type SeriesSource = MetricSeriesDefinition | ((source: MetricsInput) => Value);
@@ -76,15 +81,17 @@ export function defineCounter(name: string, help: string, values: SeriesSource):
 
 function toSeries(values: SeriesSource): MetricSeriesDefinition {
   if (typeof values !== 'function') return values;
-  return { labels: [], samples: (source) => [createSample({}, values(source))] };
+  return { labels: [], samples: (source) => toSamples({}, values(source)) };
 }
 
-export function createSample(labels: Sample['labels'], value: Value): Sample {
-  return { labels, value: typeof value === 'boolean' ? Number(value) : value };
+/** Returns one sample, or none if the series does not apply. */
+export function toSamples(labels: Sample['labels'], value: Value): Sample[] {
+  if (value === undefined) return [];
+  return [{ labels, value: typeof value === 'boolean' ? Number(value) : value }];
 }
 
-export function toSeconds(ms: number | null | undefined): number | null {
-  return ms == null ? null : ms / 1000;
+export function toSeconds(ms: number | null | undefined): Value {
+  return ms == null ? ms : ms / 1000;
 }
 
 /** Defines an info metric, whose value is always 1 and whose labels hold the data. */
@@ -92,7 +99,7 @@ export function defineInfoSeries<Label extends string>(
   labels: readonly Label[],
   getLabels: (source: MetricsInput) => Readonly<Record<Label, string>>,
 ): MetricSeriesDefinition {
-  return { labels, samples: (source) => [createSample(getLabels(source), 1)] };
+  return { labels, samples: (source) => toSamples(getLabels(source), 1) };
 }
 
 /** Defines one time series for each entry of `states`, with that entry as the value of `label`. */
@@ -104,7 +111,7 @@ export function defineSeriesPerState<State extends string>(
   return {
     labels: [label],
     samples: (source) =>
-      states.map((state) => createSample({ [label]: state }, value(state, source))),
+      states.flatMap((state) => toSamples({ [label]: state }, value(state, source))),
   };
 }
 
@@ -112,9 +119,23 @@ export function defineSeriesPerState<State extends string>(
 export function defineEnumSeries(
   label: string,
   states: readonly string[],
-  current: (source: MetricsInput) => string | null,
+  current: (source: MetricsInput) => string,
 ): MetricSeriesDefinition {
   return defineSeriesPerState(label, states, (state, source) => state === current(source));
+}
+
+/** Defines a series with the value 1 whose label is the current state. Without a state, there is no series. */
+export function defineCurrentSeries(
+  label: string,
+  getState: (source: MetricsInput) => string | null | undefined,
+): MetricSeriesDefinition {
+  return {
+    labels: [label],
+    samples(source) {
+      const state = getState(source);
+      return state == null ? [] : toSamples({ [label]: state }, 1);
+    },
+  };
 }
 
 /** Defines one series for each configured peer. */
@@ -124,7 +145,7 @@ export function defineSeriesPerPeer(
   return {
     labels: ['peer'],
     samples: (source) =>
-      source.watched.peers.map((peer) => createSample({ peer }, value(peer, source))),
+      source.watched.peers.flatMap((peer) => toSamples({ peer }, value(peer, source))),
   };
 }
 
@@ -135,8 +156,8 @@ export function defineSeriesPerPort(
   return {
     labels: ['port', 'port_role'],
     samples: (source) =>
-      source.watched.ports.map(({ port, role }) =>
-        createSample({ port, port_role: role }, value(port, source)),
+      source.watched.ports.flatMap(({ port, role }) =>
+        toSamples({ port, port_role: role }, value(port, source)),
       ),
   };
 }
@@ -151,8 +172,8 @@ export function defineSeriesPerPortAndState<State extends string>(
     labels: ['port', 'port_role', label],
     samples: (source) =>
       source.watched.ports.flatMap(({ port, role }) =>
-        states.map((state) =>
-          createSample({ port, port_role: role, [label]: state }, value(port, state, source)),
+        states.flatMap((state) =>
+          toSamples({ port, port_role: role, [label]: state }, value(port, state, source)),
         ),
       ),
   };

@@ -1,32 +1,28 @@
 import { toVerdictChangeKey } from '../../model/agent-view.ts';
 import type { PeerReport } from '../../model/report.ts';
-import {
-  CHECK_STATUSES,
-  HEALTH_VERDICTS,
-  MEMBER_ROLES,
-  SHUTDOWN_REQUEST_STATES,
-} from '../../model/vocabulary.ts';
-import { FINDING_SEVERITIES } from '../../problems/findings.ts';
-import { OUTAGE_REASONS } from '../../problems/outage-reasons.ts';
+import { HEALTH_VERDICTS, MEMBER_ROLES } from '../../model/vocabulary.ts';
+import { FINDING_SEVERITIES, listAlertedFindings } from '../../problems/findings.ts';
 import { hashText } from '../../util/pure/hash.ts';
 import {
-  createSample,
   defineCounter,
+  defineCurrentSeries,
   defineEnumSeries,
   defineGauge,
   defineInfoSeries,
   defineSeriesPerPeer,
   type MetricDefinition,
   type MetricSeriesDefinition,
+  toSamples,
   toSeconds,
+  type Value,
 } from './definition.ts';
 
 const verdictChanges: MetricSeriesDefinition = {
   labels: ['from', 'to'],
   samples: ({ totals }) =>
     HEALTH_VERDICTS.flatMap((from) =>
-      HEALTH_VERDICTS.filter((to) => to !== from).map((to) =>
-        createSample({ from, to }, totals.verdictChanges.get(toVerdictChangeKey(from, to)) ?? 0),
+      HEALTH_VERDICTS.filter((to) => to !== from).flatMap((to) =>
+        toSamples({ from, to }, totals.verdictChanges.get(toVerdictChangeKey(from, to)) ?? 0),
       ),
     ),
 };
@@ -36,19 +32,29 @@ const checks: MetricSeriesDefinition = {
   samples({ report, watched }) {
     const names = new Set([...watched.checks, ...report.checks.map(({ name }) => name)]);
     return [...names].flatMap((check) => {
-      const now = report.checks.find(({ name }) => name === check)?.status ?? 'unknown';
-      return CHECK_STATUSES.map((status) => createSample({ check, status }, status === now));
+      const status = report.checks.find(({ name }) => name === check)?.status ?? 'unknown';
+      return toSamples({ check, status }, 1);
     });
   },
 };
 
+/** The rules read the history of these findings, so their series must also exist while they are inactive. */
+export const ALWAYS_EXPORTED_FINDINGS: readonly string[] = [
+  ...listAlertedFindings('QuorumLost'),
+  ...listAlertedFindings('QuorumMemberFlapping'),
+];
+
 const findings: MetricSeriesDefinition = {
   labels: ['code', 'severity'],
+  endsWithZero: true,
   samples({ report }) {
     const found = new Set(report.findings.map(({ code, severity }) => `${severity} ${code}`));
-    return FINDING_SEVERITIES.map(({ code, severity }) =>
-      createSample({ code, severity }, found.has(`${severity} ${code}`)),
-    );
+    return FINDING_SEVERITIES.flatMap(({ code, severity }) => {
+      const isActive = found.has(`${severity} ${code}`);
+      return isActive || ALWAYS_EXPORTED_FINDINGS.includes(code)
+        ? toSamples({ code, severity }, isActive)
+        : [];
+    });
   },
 };
 
@@ -88,8 +94,11 @@ export const memberMetrics: readonly MetricDefinition[] = [
   ),
   defineGauge(
     'quorum_probe_writes_failing',
-    'Whether writes have been blocked for 60 s, or at least three times and for 100 s in total within five minutes, or repeatedly for more than half of three minutes: 1 for the latest reason, 0 for the others.',
-    defineEnumSeries('reason', OUTAGE_REASONS, ({ report }) => report.quorum.writesFailing ?? null),
+    'The latest reason for blocked writes, once they have been blocked for 60 s, or at least three times and for 100 s in total within five minutes, or repeatedly for more than half of three minutes. The series is then 1. After the reason has ended, it is 0 for five minutes and disappears.',
+    {
+      ...defineCurrentSeries('reason', ({ report }) => report.quorum.writesFailing),
+      endsWithZero: true,
+    },
   ),
   defineGauge(
     'quorum_probe_primary',
@@ -109,12 +118,8 @@ export const memberMetrics: readonly MetricDefinition[] = [
   ),
   defineGauge(
     'quorum_probe_stopping',
-    'State of a /stop-allowed request: waiting until the member can stop safely, or answered while the server shuts down.',
-    defineEnumSeries(
-      'state',
-      SHUTDOWN_REQUEST_STATES,
-      ({ report }) => report.stopping?.state ?? null,
-    ),
+    'State of a /stop-allowed request: waiting until the member can stop safely, or answered while the server shuts down. The value is always 1. Absent without a request.',
+    defineCurrentSeries('state', ({ report }) => report.stopping?.state),
   ),
   defineGauge(
     'quorum_probe_verdict',
@@ -131,14 +136,10 @@ export const memberMetrics: readonly MetricDefinition[] = [
     'The role of this member in its ensemble: 1 for the current one, 0 for the others. The role learner includes followers and observers.',
     defineEnumSeries('role', MEMBER_ROLES, ({ report }) => report.role),
   ),
-  defineGauge(
-    'quorum_probe_check',
-    'Status of each check: 1 for the current status, 0 for the others.',
-    checks,
-  ),
+  defineGauge('quorum_probe_check', 'The current status of each check; always 1.', checks),
   defineGauge(
     'quorum_probe_finding',
-    'Whether a finding with this code is active. /api/v1/report has its evidence and remedy.',
+    `A finding that is active, with the value 1. After it has ended, the series is 0 for five minutes and disappears. The series of ${ALWAYS_EXPORTED_FINDINGS.join(' and ')} always exist. /api/v1/report has the evidence and the remedy.`,
     findings,
   ),
   defineGauge(
@@ -166,8 +167,9 @@ export const memberMetrics: readonly MetricDefinition[] = [
   ),
   defineGauge(
     'quorum_probe_certificate_not_after_timestamp_seconds',
-    'Earliest expiry of the certificates in --certificate, in Unix time. NaN if no certificate was read.',
-    ({ report: { certificate } }) => certificate && Date.parse(certificate.notAfter) / 1000,
+    'Earliest expiry of the certificates in --certificate, in Unix time. Absent if no certificate was read.',
+    ({ report: { certificate } }) =>
+      certificate ? Date.parse(certificate.notAfter) / 1000 : undefined,
   ),
   defineGauge(
     'quorum_probe_mesh_info',
@@ -188,12 +190,12 @@ export const memberMetrics: readonly MetricDefinition[] = [
 export const peerMetrics: readonly MetricDefinition[] = [
   defineGauge(
     'quorum_probe_peer_last_heard_seconds',
-    'Time since data was last received from the peer. NaN without a connection or if netlink is unavailable.',
+    'Time since data was last received from the peer. NaN without a connection, and absent if netlink is unavailable.',
     defineTcpInfoSeries(({ lastHeardMs }) => toSeconds(lastHeardMs)),
   ),
   defineGauge(
     'quorum_probe_peer_rtt_seconds',
-    'Smoothed round-trip time to the peer. NaN without a connection or if netlink is unavailable.',
+    'Smoothed round-trip time to the peer. NaN without a connection, and absent if netlink is unavailable.',
     defineTcpInfoSeries(({ rttMs }) => toSeconds(rttMs)),
   ),
   defineCounter(
@@ -214,10 +216,10 @@ export const peerMetrics: readonly MetricDefinition[] = [
 ];
 
 function defineTcpInfoSeries(
-  value: (of: NonNullable<PeerReport['vitals']>) => number | null,
+  value: (of: NonNullable<PeerReport['vitals']>) => Value,
 ): MetricSeriesDefinition {
   return defineSeriesPerPeer((peer, { report }) => {
-    const known = report.peers.find(({ name }) => name === peer)?.vitals ?? null;
-    return known && value(known);
+    const known = report.peers.find(({ name }) => name === peer)?.vitals;
+    return known ? value(known) : undefined;
   });
 }

@@ -2,7 +2,6 @@ import type { ListenerBindScope } from '../../model/link.ts';
 import type { InterfaceReport, KernelTcpCounters, PortReport } from '../../model/report.ts';
 import { TCP_STATES } from '../../model/socket.ts';
 import {
-  createSample,
   defineCounter,
   defineGauge,
   defineSeriesPerPort,
@@ -10,6 +9,8 @@ import {
   type MetricDefinition,
   type MetricSeriesDefinition,
   type MetricsInput,
+  toSamples,
+  type Value,
 } from './definition.ts';
 
 const BIND_SCOPES = ['wildcard', 'pod', 'loopback'] as const satisfies readonly ListenerBindScope[];
@@ -29,15 +30,17 @@ export const portMetrics: readonly MetricDefinition[] = [
   defineGauge(
     'quorum_probe_listening',
     'Whether the server listens on this port.',
-    definePortSeries(({ listener }) => listener !== null),
+    defineSeriesPerPort((port, source) => {
+      const found = findPortReport(port, source);
+      return found && found.listener !== null;
+    }),
   ),
   defineGauge(
     'quorum_probe_listener_reach',
-    'Kind of address that the listener is bound to: 1 for the current kind. All series are 0 without a listener.',
-    defineSeriesPerPortAndState('reach', BIND_SCOPES, (port, reach, source) => {
-      const found = findPortReport(port, source);
-      return found && found.listener?.reach === reach;
-    }),
+    'Kind of address that the listener is bound to; always 1. Absent without a listener.',
+    defineSeriesPerPortAndState('reach', BIND_SCOPES, (port, reach, source) =>
+      findPortReport(port, source)?.listener?.reach === reach ? 1 : undefined,
+    ),
   ),
   defineGauge(
     'quorum_probe_links',
@@ -45,13 +48,13 @@ export const portMetrics: readonly MetricDefinition[] = [
     defineSeriesPerPortAndState(
       'direction',
       DIRECTIONS,
-      (port, direction, source) => findPortReport(port, source)?.links[direction] ?? null,
+      (port, direction, source) => findUsedPort(port, source)?.links[direction],
     ),
   ),
   defineGauge(
     'quorum_probe_links_expected',
-    'Number of connections that a healthy member in this role has. NaN if unknown.',
-    definePortSeries(({ links }) => links.expected),
+    'Number of connections that a healthy member in this role has. Absent if unknown.',
+    definePortSeries(({ links }) => links.expected ?? undefined),
   ),
   defineGauge(
     'quorum_probe_stalled_links',
@@ -60,8 +63,8 @@ export const portMetrics: readonly MetricDefinition[] = [
   ),
   defineGauge(
     'quorum_probe_accept_queue',
-    'Connections that wait for the server to accept them.',
-    definePortSeries(({ listener }) => listener?.acceptQueue ?? 0),
+    'Connections that wait for the server to accept them. Absent without a listener.',
+    definePortSeries(({ listener }) => listener?.acceptQueue),
   ),
   defineGauge(
     'quorum_probe_unread_bytes',
@@ -76,26 +79,39 @@ export const portMetrics: readonly MetricDefinition[] = [
   defineCounter(
     'quorum_probe_link_opened_total',
     'Connections opened since the sidecar started.',
-    defineSeriesPerPort((port, { totals }) => totals.linksOpened.get(port) ?? 0),
+    definePortSeries(({ port }, { totals }) => totals.linksOpened.get(port) ?? 0),
   ),
   defineCounter(
     'quorum_probe_link_lost_total',
     'Connections closed since the sidecar started.',
-    defineSeriesPerPort((port, { totals }) => totals.linksLost.get(port) ?? 0),
+    definePortSeries(({ port }, { totals }) => totals.linksLost.get(port) ?? 0),
   ),
 ];
 
-/**
- * Defines one series for each monitored port. The value is NaN if the report does not contain the
- * port.
- */
+/** Defines one series for each port that is in use. */
 function definePortSeries(
-  value: (port: PortReport) => number | boolean | null,
+  value: (port: PortReport, source: MetricsInput) => Value,
 ): MetricSeriesDefinition {
   return defineSeriesPerPort((port, source) => {
-    const found = findPortReport(port, source);
-    return found && value(found);
+    const found = findUsedPort(port, source);
+    return found && value(found, source);
   });
+}
+
+/**
+ * A profile also lists ports that many servers never open, such as a client port for TLS. A port is in use if it
+ * has a socket, or if it should have or has had connections to other members.
+ */
+function findUsedPort(port: number, source: MetricsInput): PortReport | undefined {
+  const found = findPortReport(port, source);
+  if (found === null) return undefined;
+  const { listener, links, states } = found;
+  const isUsed =
+    listener !== null ||
+    links.expected !== null ||
+    Object.values(states).some((count) => count > 0) ||
+    (source.totals.linksOpened.get(port) ?? 0) > 0;
+  return isUsed ? found : undefined;
 }
 
 function findPortReport(port: number, { report }: MetricsInput): PortReport | null {
@@ -106,8 +122,8 @@ function findPortReport(port: number, { report }: MetricsInput): PortReport | nu
 export const kernelMetrics: readonly MetricDefinition[] = [
   defineGauge(
     'quorum_probe_accept_queue_limit',
-    'Maximum length of the accept queue. NaN without a listener or if netlink is unavailable.',
-    definePortSeries(({ listener }) => listener?.acceptQueueLimit ?? null),
+    'Maximum length of the accept queue. Absent without a listener or if netlink is unavailable.',
+    definePortSeries(({ listener }) => listener?.acceptQueueLimit ?? undefined),
   ),
   defineTcpCounter(
     'attempt_fails',
@@ -186,6 +202,6 @@ function defineInterfaceCounter(
     samples: ({ report: { interfaces, member } }) =>
       interfaces
         .filter(({ addresses }) => addresses.some((one) => member.addresses.includes(one)))
-        .map((found) => createSample({ interface: found.name }, found[direction][field])),
+        .flatMap((found) => toSamples({ interface: found.name }, found[direction][field])),
   });
 }

@@ -2,7 +2,7 @@ import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { SCAN_ERRORS } from '../../model/agent-view.ts';
 import {
   defineCounter,
-  defineEnumSeries,
+  defineCurrentSeries,
   defineGauge,
   defineInfoSeries,
   defineSeriesPerState,
@@ -77,7 +77,6 @@ export function createProcessStatsReader(): () => ProcessStats {
   };
 }
 
-const SCAN_SOURCES = ['proc', 'netlink'] as const;
 const SCAN_REASONS = ['start', 'change', 'max-age', 'confirm'] as const;
 
 /**
@@ -91,8 +90,8 @@ export const selfMonitoringMetrics: readonly MetricDefinition[] = [
   ),
   defineGauge(
     'quorum_probe_scan_source',
-    'Where the last scan read the socket table: 1 for the source that was used.',
-    defineEnumSeries('source', SCAN_SOURCES, ({ report }) => report.scan.source),
+    'Where the last scan read the socket table; always 1.',
+    defineCurrentSeries('source', ({ report }) => report.scan.source),
   ),
   defineCounter(
     'quorum_probe_scans_total',
@@ -101,8 +100,10 @@ export const selfMonitoringMetrics: readonly MetricDefinition[] = [
   ),
   defineCounter(
     'quorum_probe_scan_errors_total',
-    'Errors while reading sockets and other inputs or publishing results, by reason.',
-    defineSeriesPerState('reason', SCAN_ERRORS, (reason, { totals }) => totals.scanErrors[reason]),
+    'Errors while reading sockets and other inputs or publishing results, by reason. A reason is absent until its first error.',
+    defineSeriesPerState('reason', SCAN_ERRORS, (reason, { totals }) =>
+      totals.scanErrors[reason] > 0 ? totals.scanErrors[reason] : undefined,
+    ),
   ),
   defineGauge(
     'quorum_probe_last_scan_timestamp_seconds',

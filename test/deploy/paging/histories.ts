@@ -201,6 +201,10 @@ const CHANGING_OUTAGES: readonly History[] = [
     [30, NO_PODS],
     [900, pods(UNSURE, UNSURE)],
   ]),
+  defineOutage('a new pod ends blocked writes', [
+    [240, FULL],
+    [10, pods(IN, IN, 'gone')],
+  ]),
   defineOutage('the reason for blocked writes changes', [
     [240, FULL],
     [240, pods(IN, IN, block('save-failed'))],

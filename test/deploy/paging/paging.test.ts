@@ -9,7 +9,7 @@ import { skipWithout } from '../../support/tools.ts';
 import { deployFolder } from '../render.ts';
 import { listHistories } from './all-histories.ts';
 import { CRASH_LOOPS, POD_CRASH_LOOPS, UNBROKEN_OUTAGES } from './histories.ts';
-import type { History } from './history.ts';
+import { defineHarmless, type History, IN, LEADER, pods } from './history.ts';
 import { listRandomRuns, listRuns } from './input-series.ts';
 import { COMPARING_PAGES, isReturningMaster, listLeaderChanges } from './leader-changes.ts';
 import { GROUP_WAIT_SECONDS, type Result, readPagingRules, scoreRuns } from './score.ts';
@@ -90,11 +90,13 @@ const PITFALLS: readonly (readonly [StackName, ...string[]])[] = [
     'The ruler adds a label',
     'a lost quorum becomes a total outage',
     'the only sidecar has a stopped server',
+    'a new pod ends blocked writes',
   ],
   [
     'Results arrive one evaluation late',
     'a rollout with three elections',
     'random outage 2',
+    'a new pod ends blocked writes',
     'the only sidecar is first scraped after its server has been joining for a minute',
     'three standalone servers',
   ],
@@ -115,6 +117,19 @@ for (const [stack, ...names] of PITFALLS) {
     assert.deepEqual(listFaults(score(stack, [...BASICS, ...names].map(findHistory))), []);
   });
 }
+
+test('without staleness markers, only a lasting finding pages', { skip }, () => {
+  const risky = pods({ ...IN, findings: ['split-brain-risk'] }, IN, LEADER);
+  const histories = [
+    defineHarmless('brief', [[20, risky]]),
+    defineHarmless('lasting', [[120, risky]]),
+  ];
+  const rules = readPagingRules(RULES_FILE, ['QuorumSplitBrainRisk']);
+  const paged = scoreRuns(rules, STACKS['No staleness markers'], listRuns(histories))
+    .filter(({ pages }) => pages.length > 0)
+    .map(({ history }) => history.name);
+  assert.deepEqual(paged, ['lasting', 'lasting', 'lasting', 'lasting']);
+});
 
 const EVERY_MINUTE: Stack = { scrapeSeconds: 60, evaluationSeconds: 30 };
 

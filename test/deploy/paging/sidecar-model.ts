@@ -1,4 +1,6 @@
 /** Turns what a sidecar sees into its series. The timers are the product's own. */
+import { ALWAYS_EXPORTED_FINDINGS } from '../../../src/http/metrics/member.ts';
+import { ENDED_SERIES_MS } from '../../../src/http/metrics.ts';
 import { listFindingCodes } from '../../../src/problems/findings.ts';
 import {
   IDLE_OUTAGE_TIMER,
@@ -63,6 +65,7 @@ function createSidecar(
   let wasInQuorum = false;
   let losses = 0;
   let latestReason: string | undefined;
+  const lastActiveMs = new Map<string, number>();
   return (member, nowMs) => {
     const { inQuorum, role, findings = [], blockedBy, isPrimary = false } = member;
     const samples: Record<string, number> = {
@@ -72,11 +75,17 @@ function createSidecar(
       quorum_probe_voters: member.isOnlyVoter ? 1 : 3,
       quorum_probe_majority: member.isOnlyVoter ? 1 : 2,
     };
-    if (release === '0.10.0') samples['quorum_probe_members'] = member.isOnlyVoter ? 1 : 3;
+    const setWhileActive = (series: string, isActive: boolean, isAlwaysExported = false): void => {
+      if (isActive) lastActiveMs.set(series, nowMs);
+      const isRecent = nowMs - (lastActiveMs.get(series) ?? -Infinity) <= ENDED_SERIES_MS;
+      if (isRecent || isAlwaysExported || release === '0.10.0') samples[series] = Number(isActive);
+    };
     for (const each of roles)
       samples[`quorum_probe_member_role,role="${each}"`] = Number(each === role);
-    for (const code of codes)
-      samples[`quorum_probe_finding,code="${code}"`] = Number(findings.includes(code));
+    for (const code of codes) {
+      const series = `quorum_probe_finding,code="${code}"`;
+      setWhileActive(series, findings.includes(code), ALWAYS_EXPORTED_FINDINGS.includes(code));
+    }
     samples['quorum_probe_writes_blocked'] = Number(blockedBy !== undefined);
 
     hasHadQuorum ||= inQuorum === true;
@@ -89,7 +98,7 @@ function createSidecar(
     samples['quorum_probe_primary'] = Number(isPrimary);
     for (const reason of reasons) {
       const isFailing = isOutage(writesTimer) && reason === latestReason;
-      samples[`quorum_probe_writes_failing,reason="${reason}"`] = Number(isFailing);
+      setWhileActive(`quorum_probe_writes_failing,reason="${reason}"`, isFailing);
     }
 
     samples['quorum_probe_primary_group'] = member.primaryGroup ?? 0;

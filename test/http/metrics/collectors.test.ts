@@ -53,6 +53,6 @@ test("a peer's probe is up and has a round-trip time only if it responded", () =
     { name: 'zk-3.zk', state: 'not-understood', roundTripMs: 4, role: null, ready: null },
   ] as const;
   const values = (name: string) => samples(name, { peers: [...peers] }).map(({ value }) => value);
-  assert.deepEqual(values('quorum_probe_peer_probe_up'), [1, 0, 1, null]);
-  assert.deepEqual(values('quorum_probe_peer_probe_rtt_seconds'), [0.002, null, 0.004, null]);
+  assert.deepEqual(values('quorum_probe_peer_probe_up'), [1, 0, 1]);
+  assert.deepEqual(values('quorum_probe_peer_probe_rtt_seconds'), [0.002, null, 0.004]);
 });

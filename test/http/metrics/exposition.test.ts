@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import type { MetricDefinition, MetricsInput } from '../../../src/http/metrics/definition.ts';
-import { createMetricsRenderer } from '../../../src/http/metrics.ts';
+import { createMetricsRenderer, ENDED_SERIES_MS } from '../../../src/http/metrics.ts';
 import type { Report } from '../../../src/model/report.ts';
 import { BUILD, createLeaderReport, TOTALS, WATCHED } from '../sample-report.ts';
 import { parseExposition } from './parse.ts';
@@ -83,12 +83,38 @@ test('a counter follows its source, even downwards, and keeps its value if the s
   const { render } = createMetricsRenderer([counted], assert.fail);
   const shown = async () =>
     (await render(source(createLeaderReport()))).trimEnd().split('\n').slice(2);
-  assert.deepEqual(await shown(), ['shown_total{of="a"} 5', 'shown_total{of="b"} NaN']);
+  assert.deepEqual(await shown(), ['shown_total{of="a"} 5']);
   values.set('a', null);
   values.set('b', 3);
   assert.deepEqual(await shown(), ['shown_total{of="a"} 5', 'shown_total{of="b"} 3']);
   values.set('a', 2);
   assert.deepEqual(await shown(), ['shown_total{of="a"} 2', 'shown_total{of="b"} 3']);
+});
+
+test('an ended series is 0 for five minutes from the scrape that finds it ended', async () => {
+  let nowMs = 0;
+  const whileLooking = definition('gauge', ({ report }) =>
+    report.role === 'looking' ? [{ labels: { of: 'a' }, value: 1 }] : [],
+  );
+  const definitions = [{ ...whileLooking, endsWithZero: true }] as const;
+  const { render } = createMetricsRenderer(definitions, assert.fail, () => nowMs);
+  for (const [afterMs, role, expected] of [
+    [0, 'leader', []],
+    [1, 'looking', ['1']],
+    [2 * ENDED_SERIES_MS, 'leader', ['0']],
+    [1, 'looking', ['1']],
+    [1, 'leader', ['0']],
+    [ENDED_SERIES_MS - 1, 'leader', ['0']],
+    [1, 'leader', []],
+  ] as const) {
+    nowMs += afterMs;
+    const series = parseExposition(await render(source(createLeaderReport({ role }))));
+    assert.deepEqual(
+      series.map(({ value }) => value),
+      expected,
+      `at ${nowMs} ms`,
+    );
+  }
 });
 
 test('any label value survives escaping and parsing', async () => {

@@ -2,12 +2,33 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { METRICS } from '../../../src/http/metrics.ts';
 import { HEAP_LIMIT_MIB } from '../../support/image-flags.ts';
-import { createFakeView } from '../sample-report.ts';
+import { createFakeView, createLeaderReport, PEERS, TOTALS } from '../sample-report.ts';
 import { serve } from '../test-server.ts';
 import { parseExposition } from './parse.ts';
+import { createResponses, ENVOY, VITALS } from './sample-sources.ts';
 
 test('the table documents exactly what is served: names, types, help and labels', async (t) => {
-  const { get } = await serve(t, createFakeView());
+  const leader = createLeaderReport();
+  const expiry = '2027-01-01T00:00:00.000Z';
+  // Every metric applies to this member.
+  const view = createFakeView({
+    ...leader,
+    quorum: { ...leader.quorum, writesFailing: 'memory-full' },
+    stopping: { since: leader.at, state: 'held', reason: 'a peer is missing' },
+    ports: leader.ports.map(({ listener, ...port }) => ({
+      ...port,
+      listener: listener && { ...listener, acceptQueueLimit: 50 },
+    })),
+    peers: leader.peers.map((peer) => ({ ...peer, vitals: VITALS })),
+    asked: { ...createResponses('leader', PEERS), envoy: ENVOY },
+    certificate: { subject: 'CN=zk-2', notBefore: expiry, notAfter: expiry },
+  });
+  view.totals = () => ({
+    ...TOTALS,
+    scanErrors: { ...TOTALS.scanErrors, 'names-failed': 1 },
+    failedConnects: new Map([['10.96.8.1', 7]]),
+  });
+  const { get } = await serve(t, view);
   const { body } = await get('/metrics');
   const heads = METRICS.map(
     ({ name, type, help }) => `# HELP ${name} ${help}\n# TYPE ${name} ${type}`,
