@@ -10,7 +10,6 @@ permissions:
 jobs:
   lab:
     runs-on: ubuntu-latest
-    # One shard can get two paging files, which take up to an hour each.
     timeout-minutes: 350
     strategy:
       fail-fast: false
@@ -36,7 +35,7 @@ jobs:
         env:
           DEBIAN_FRONTEND: noninteractive
       - run: .ci/run npm run test:lab -- --all --releases=all --shard=${{ matrix.shard }}
-  # Compares the paging rules with those of 0.6.0 on every modelled monitoring stack.
+  # Compares the paging rules with those of the last release on every modelled monitoring stack.
   paging:
     runs-on: ubuntu-latest
     timeout-minutes: 60
@@ -48,8 +47,8 @@ jobs:
           persist-credentials: false
           fetch-depth: 0
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: git show c5311477:deploy/prometheus/rules.yaml >"$RUNNER_TEMP/0.6.0.yaml"
-      - run: .ci/run node --import tsx test/deploy/paging/compare.ts --details "$RUNNER_TEMP/0.6.0.yaml"
+      - run: git show 6c3deb5c:deploy/prometheus/rules.yaml >"$RUNNER_TEMP/released.yaml"
+      - run: .ci/run node --import tsx test/deploy/paging/compare.ts --details "$RUNNER_TEMP/released.yaml"
       - run: .ci/run node --import tsx test/deploy/paging/compare-writers.ts
   kind:
     runs-on: ubuntu-latest

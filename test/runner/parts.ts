@@ -156,6 +156,7 @@ export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
       paths: [
         'bench/alert-recordings.test.ts',
         'bench/fleet.test.ts',
+        'bench/pager.test.ts',
         'deploy/alertmanager-guide.test.ts',
         'deploy/alertmanager.test.ts',
         'deploy/lift-gate.test.ts',

@@ -1,4 +1,8 @@
 import { NOTIFICATION_SCENARIOS } from '../accuracy/outages/notifications.ts';
 import { testPaging } from './shared/outage-states.ts';
 
-await testPaging(NOTIFICATION_SCENARIOS);
+// The results depend on how fast the servers restart, so no other ensemble may compete with them.
+await testPaging(NOTIFICATION_SCENARIOS, {
+  atOnce: 1,
+  tools: ['prometheus', 'prometheus-alertmanager'],
+});

@@ -68,16 +68,8 @@ export function queryAtEachEvaluation(simulation: Simulation): string[] {
 }
 
 function runUnitTest(rules: string, evaluationSeconds: number, test: object): string {
-  const tests = {
-    rule_files: ['rules.yaml'],
-    evaluation_interval: `${evaluationSeconds}s`,
-    group_eval_order: ruleFileSchema.parse(parse(rules)).groups.map(({ name }) => name),
-    tests: [test],
-  };
-  const folder = mkdtempSync(join(tmpdir(), 'quorum-probe-alerts-'));
+  const folder = writeUnitTest(rules, evaluationSeconds, test);
   try {
-    writeFileSync(join(folder, 'rules.yaml'), rules);
-    writeFileSync(join(folder, 'tests.json'), JSON.stringify(tests));
     const { error, stdout, stderr } = spawnSync(
       toolPath('promtool'),
       ['test', 'rules', 'tests.json'],
@@ -89,4 +81,18 @@ function runUnitTest(rules: string, evaluationSeconds: number, test: object): st
   } finally {
     rmSync(folder, { recursive: true });
   }
+}
+
+/** Writes the rules and `tests.json` into a new folder, which the caller must remove. */
+export function writeUnitTest(rules: string, evaluationSeconds: number, test: object): string {
+  const tests = {
+    rule_files: ['rules.yaml'],
+    evaluation_interval: `${evaluationSeconds}s`,
+    group_eval_order: ruleFileSchema.parse(parse(rules)).groups.map(({ name }) => name),
+    tests: [test],
+  };
+  const folder = mkdtempSync(join(tmpdir(), 'quorum-probe-alerts-'));
+  writeFileSync(join(folder, 'rules.yaml'), rules);
+  writeFileSync(join(folder, 'tests.json'), JSON.stringify(tests));
+  return folder;
 }

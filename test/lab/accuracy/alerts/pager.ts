@@ -1,22 +1,25 @@
-/** Watches a lab's real sidecars with Prometheus and Alertmanager, which run the shipped files unchanged. */
+/**
+ * Checks the pages of a state by replaying the sidecars' real scrapes in promtool while the state lasts.
+ * An outage can therefore end as soon as its alert fires, without waiting for Alertmanager's `group_wait`.
+ */
 import assert from 'node:assert/strict';
-import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { buildRuleFile } from '../../../../deploy/generate/prometheus/rules.ts';
-import { DEFAULT_SETTINGS } from '../../../../deploy/generate/prometheus/settings.ts';
-import { type Notification, startAlertmanager } from '../../../support/alertmanager.ts';
-import { type Prometheus, startPrometheus } from '../../../support/prometheus.ts';
-import { maintainTargetFile } from '../../../support/target-file.ts';
+import { GROUP_WAIT_SECONDS } from '../../../deploy/paging/score.ts';
+import { eventually } from '../../../support/eventually.ts';
 import { assertWithin } from '../../../support/timing.ts';
-import { getWorkspace } from '../../harness/workspace.ts';
-import { PROBE_PORTS } from '../sampler.ts';
 import type { Lab } from '../types.ts';
+import type { Recording } from './recording.ts';
+import { EVALUATION_SECONDS, type FiringAlert, replayRecording } from './replay.ts';
 
 /** A page must arrive within two minutes plus Alertmanager's `group_wait`. */
 const PAGE_LIMIT_MS = 150_000;
 /** The test waits longer than the limit, so that it can tell a late page from a missing one. */
 const PAGE_TIMEOUT_MS = 240_000;
 const SCRAPE_TIMEOUT_MS = 60_000;
+const EVALUATION_MS = EVALUATION_SECONDS * 1000;
+
+/** Every page names its ensemble and the command that diagnoses it. */
+export const DESCRIPTION = /lab\/db.*diagnose statefulset\/db -n lab/;
 
 /** All other outages are reasons of QuorumWritesFailing. */
 const ALERT_BY_OUTAGE: Readonly<Record<string, string>> = {
@@ -29,106 +32,86 @@ const ALERT_BY_OUTAGE: Readonly<Record<string, string>> = {
 export interface Pager {
   /**
    * Asserts that one page reports one of the `outages`, or that nothing pages if there are none. Call it
-   * right after injecting the fault. Returns a summary, and stops both programs.
+   * right after injecting the fault. Returns a summary.
    */
   expect(outages: readonly string[]): Promise<string>;
 }
 
-export interface Monitoring {
-  readonly prometheus: Prometheus;
-  listNotifications(receiver: 'pages' | 'tickets'): Notification[];
-  stop(): Promise<void>;
-}
-
-export async function startMonitoring({ samplers }: Lab): Promise<Monitoring> {
-  const targetsFile = join(getWorkspace().directory, 'targets.json');
-  const listTargets = () =>
-    samplers
-      .filter(({ member }) => member.agent.pid !== null)
-      .map(({ member: { pod } }) => ({
-        targets: [`${pod.address}:${PROBE_PORTS.gated}`],
-        labels: { namespace: 'lab', ensemble: 'db', pod: pod.name },
-      }));
-  const stopDiscovery = maintainTargetFile(targetsFile, listTargets);
-  const alertmanager = await startAlertmanager();
-  const prometheus = await startPrometheus({
-    rules: buildRuleFile(DEFAULT_SETTINGS),
-    global: { scrape_interval: '15s', evaluation_interval: '30s' },
-    scrape_configs: [
-      { job_name: DEFAULT_SETTINGS.job, file_sd_configs: [{ files: [targetsFile] }] },
-    ],
-    alerting: { alertmanagers: [{ static_configs: [{ targets: [alertmanager.address] }] }] },
-  });
-  await prometheus.until(
-    'up == 1',
-    SCRAPE_TIMEOUT_MS,
-    ({ length }) => length === listTargets().length,
-  );
-  return {
-    prometheus,
-    listNotifications: (receiver) =>
-      alertmanager.notifications.filter((one) => one.receiver === receiver),
-    async stop() {
-      stopDiscovery();
-      await prometheus.stop();
-      await alertmanager.stop();
-    },
-  };
-}
-
+/** Waits for a new scrape of every running sidecar. The rules see nothing that happened before it. */
 export async function startPager(lab: Lab): Promise<Pager> {
-  const { prometheus, listNotifications, stop } = await startMonitoring(lab);
-  const listPages = () => listNotifications('pages');
+  const calledMs = Date.now();
+  await eventually({
+    what: 'every running sidecar is scraped',
+    withinMs: SCRAPE_TIMEOUT_MS,
+    check: () =>
+      lab.samplers.every(({ member, scrapes }) => {
+        const latest = scrapes.sidecar.at(-1);
+        const state = member.agent.pid === null ? 'absent' : 'up';
+        return latest !== undefined && latest.atMs >= calledMs && latest.value.state === state;
+      }) || null,
+  });
+  const watchedMs = Date.now();
   return {
     async expect(outages) {
-      const startMs = Date.now();
-      try {
-        const timeoutMs = outages.length > 0 ? PAGE_TIMEOUT_MS : PAGE_LIMIT_MS;
-        while (
-          !listPages().some((page) => reportsOutage(page, outages)) &&
-          Date.now() - startMs < timeoutMs
-        )
-          await sleep(500);
-        if (outages.length > 0) return assertOnePage(listPages(), outages, startMs);
-        // An alert that fires now would reach the pager after `group_wait`.
-        const firing = await prometheus.query(
-          'count_over_time(ALERTS{severity="critical",alertstate="firing"}[1h])',
-        );
-        assert.deepEqual(firing, []);
-        return 'no page';
-      } finally {
-        await stop();
+      const faultMs = Date.now();
+      // On average, a fault waits for half an interval until Prometheus evaluates the rules.
+      const firstMs = faultMs + EVALUATION_MS / 2;
+      const startMs = firstMs - Math.ceil((firstMs - watchedMs) / EVALUATION_MS) * EVALUATION_MS;
+      const deadlineMs = faultMs + (outages.length > 0 ? PAGE_TIMEOUT_MS : PAGE_LIMIT_MS);
+      let alerts: FiringAlert[] = [];
+      for (let endMs = firstMs; endMs <= deadlineMs; endMs += EVALUATION_MS) {
+        await sleep(Math.max(0, endMs - Date.now()));
+        alerts = await replayRecording(buildRecording(lab, watchedMs, startMs, endMs));
+        if (alerts.some((alert) => reportsOutage(alert, outages))) break;
       }
+      if (outages.length > 0) return assertOnePage(alerts, outages, faultMs);
+      assert.deepEqual(alerts.map(formatAlert), []);
+      return 'no page';
     },
   };
 }
 
-function listAlerts({ alerts }: Notification): string[] {
-  return alerts.map(({ labels }) => `${labels['alertname']} ${labels['reason']}`);
+/** The scrapes of `watchedMs` also stand for the time before it, which may belong to the previous state. */
+function buildRecording(lab: Lab, watchedMs: number, startMs: number, endMs: number): Recording {
+  const members = lab.samplers.map(({ member, writes, scrapes }) => {
+    const first = scrapes.sidecar.findLast(({ atMs }) => atMs <= watchedMs);
+    const sidecar = [
+      ...(first === undefined ? [] : [{ ...first, atMs: startMs }]),
+      ...scrapes.sidecar.filter(({ atMs }) => atMs > watchedMs),
+    ];
+    return { pod: member.pod.name, writes, scrapes: { sidecar, server: [] } };
+  });
+  // The profile becomes the label `ensemble`.
+  return { profile: 'db', startMs, endMs, members };
 }
 
-function reportsOutage(page: Notification, outages: readonly string[]): boolean {
-  return outages.some((name) =>
-    listAlerts(page).includes(ALERT_BY_OUTAGE[name] ?? `QuorumWritesFailing ${name}`),
+function formatAlert({ name, reason }: FiringAlert): string {
+  return `${name} ${reason}`;
+}
+
+function reportsOutage(alert: FiringAlert, outages: readonly string[]): boolean {
+  return outages.some(
+    (name) => formatAlert(alert) === (ALERT_BY_OUTAGE[name] ?? `QuorumWritesFailing ${name}`),
   );
 }
 
-function assertOnePage(
-  pages: readonly Notification[],
+/**
+ * Alertmanager sends one page for the alerts of one name that begin to fire together. An inhibited alert
+ * counts as a page here too.
+ */
+export function assertOnePage(
+  alerts: readonly FiringAlert[],
   outages: readonly string[],
-  startMs: number,
+  faultMs: number,
 ): string {
-  const page = pages.find((one) => reportsOutage(one, outages));
+  const expected = alerts.find((alert) => reportsOutage(alert, outages));
+  const pages = new Set(alerts.map(({ name, sinceMs }) => `${name} ${sinceMs}`));
   // Writers that have no quorum also fire QuorumLost, which has its own notification.
   const maxPages = outages.includes('split-brain') ? 2 : 1;
-  assert.ok(
-    page && pages.length <= maxPages,
-    `the pages were: ${pages.map(listAlerts).join('; ')}`,
-  );
-  const sent = listAlerts(page);
-  for (const { annotations } of page.alerts)
-    assert.match(annotations['description'] ?? '', /lab\/db.*diagnose statefulset\/db -n lab/);
-  const delayMs = page.atMs - startMs;
-  assertWithin(delayMs, PAGE_LIMIT_MS, `the page with ${sent.join(', ')}`);
-  return `one page with ${sent.join(', ')} after ${Math.round(delayMs / 1000)} s`;
+  const fired = alerts.map(formatAlert).join(', ');
+  assert.ok(expected && pages.size <= maxPages, `the alerts were: ${fired}`);
+  for (const { description } of alerts) assert.match(description, DESCRIPTION);
+  const delayMs = expected.sinceMs + GROUP_WAIT_SECONDS * 1000 - faultMs;
+  assertWithin(delayMs, PAGE_LIMIT_MS, `the page with ${formatAlert(expected)}`);
+  return `a page after ${Math.round(delayMs / 1000)} s, with ${fired}`;
 }

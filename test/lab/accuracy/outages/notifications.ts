@@ -4,7 +4,8 @@ import { eventually } from '../../../support/eventually.ts';
 import { assertWithin } from '../../../support/timing.ts';
 import { crash } from '../../harness/faults.ts';
 import type { Member } from '../../harness/members.ts';
-import { type Monitoring, startMonitoring } from '../alerts/pager.ts';
+import { type Monitoring, startMonitoring } from '../alerts/monitoring.ts';
+import { DESCRIPTION } from '../alerts/pager.ts';
 import { resample } from '../score.ts';
 import type { Lab, Scenario } from '../types.ts';
 import { findRoles, startZooKeeper } from '../zookeeper/ensemble.ts';
@@ -80,6 +81,8 @@ export const NOTIFICATION_SCENARIOS: Readonly<Record<string, Scenario>> = {
       const pages = listNotifications('pages');
       assert.equal(new Set(pages.map(({ groupKey }) => groupKey)).size, 1);
       assert.ok(pages.every(({ status }) => status === 'firing'));
+      for (const { annotations } of pages.flatMap(({ alerts }) => alerts))
+        assert.match(annotations['description'] ?? '', DESCRIPTION);
     });
   },
   async 'crash-loop'(lab) {

@@ -2,8 +2,8 @@
  * Stages states of a real ensemble, and compares the sidecars' gauges with the writes of a client.
  *
  * With `QUORUM_LAB_OUTAGES=quick`, an outage is judged by the fault that starts the sidecar's timer, and a
- * harmless state lasts only 20 s. Otherwise each state outlasts the timer. With `paging`, a real
- * Prometheus and Alertmanager also watch each state.
+ * harmless state lasts only 20 s. Otherwise each state outlasts the timer. With `paging`, promtool
+ * also evaluates the shipped rules on the scrapes of each state.
  */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
