@@ -173,6 +173,7 @@ export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
         'deploy/release.test.ts',
         'deploy/schemas.test.ts',
         'deploy/zookeeper-example.test.ts',
+        'released/stored.test.ts',
         'cli/manifests/round-trip.test.ts',
         'cli/manifests/tools.test.ts',
       ],

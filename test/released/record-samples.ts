@@ -1,0 +1,71 @@
+/** Usage: `node --import tsx test/released/record-samples.ts`. Adds the files of this checkout's release to the archive. */
+import assert from 'node:assert/strict';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { PROFILES } from '../../src/profiles/index.ts';
+import { readPackageVersion } from '../../src/util/version.ts';
+import {
+  type FakeCluster,
+  loadCapturedCluster,
+  pod,
+  runDiagnose,
+  withObjects,
+  withPod,
+} from '../cli/inspection/fake-cluster.ts';
+import { ADDRESSES } from '../commands/scan/captures.ts';
+import { createLeaderReport } from '../http/sample-report.ts';
+import { buildProgram } from '../support/built-program.ts';
+import { INJECT_OPTIONS, readSamples, writeSamples } from './samples.ts';
+
+const ORIGINAL = 'test/fixtures/statefulset/full.yaml';
+const program = buildProgram();
+
+function run(...args: readonly string[]): string {
+  const { status, stdout, stderr } = program.run(args);
+  assert.equal(status, 0, stderr);
+  return stdout;
+}
+
+/** The sockets are healthy, so only the saved report of one sidecar shows the fault. */
+function createReportingCluster(): FakeCluster {
+  const name = 'zookeeper-0';
+  const cluster = loadCapturedCluster('none-basic', 'healthy', 'healthy');
+  const fault = { verdict: 'broken', inQuorum: false, role: 'looking' } as const;
+  const report = JSON.stringify(createLeaderReport({ member: { name, addresses: [] }, ...fault }));
+  const response = `HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nConnection: close\r\n\r\n${report}`;
+  const containers = [
+    { name: 'zookeeper', image: 'zookeeper:3.9' },
+    { name: 'quorum-probe', image: 'quorum-probe:1', ports: [{ containerPort: 4888 }] },
+  ];
+  const [first] = Object.values(cluster.pods);
+  const others = [1, 2].map((index) => pod(`zookeeper-${index}`, ADDRESSES[index] ?? ''));
+  return withObjects(withPod(cluster, name, { forward: { ...first?.forward, 4888: response } }), {
+    pods: [pod(name, ADDRESSES[0] ?? '', { spec: { containers } }), ...others],
+  });
+}
+
+const files: Record<string, string> = {
+  'original.yaml': readFileSync(ORIGINAL, 'utf8'),
+  'values.yaml': readFileSync('deploy/chart/values.yaml', 'utf8'),
+  'zoo.cfg': readFileSync('deploy/examples/zookeeper/zoo.cfg', 'utf8'),
+};
+for (const name of PROFILES.keys())
+  files[`profiles/${name}.yaml`] = run('profiles', '--show', name);
+for (const [name, options] of Object.entries(INJECT_OPTIONS))
+  files[`manifests/${name}.yaml`] = run('inject', ORIGINAL, ...options);
+
+const folder = mkdtempSync(join(tmpdir(), 'quorum-probe-samples-'));
+for (const [name, cluster] of Object.entries({
+  healthy: loadCapturedCluster('none-basic', 'healthy', 'healthy'),
+  partition: loadCapturedCluster('none-cut-follower', 'cut-late', 'cut-late'),
+  reported: createReportingCluster(),
+}))
+  await runDiagnose(cluster, ['statefulset/zookeeper', '-n', 'zk', '--save', join(folder, name)]);
+for (const path of readdirSync(folder, { recursive: true, encoding: 'utf8' }).sort()) {
+  const file = join(folder, path);
+  if (statSync(file).isFile()) files[`saved/${path}`] = readFileSync(file, 'utf8');
+}
+rmSync(folder, { recursive: true });
+
+writeSamples({ ...readSamples(), [readPackageVersion()]: files });
