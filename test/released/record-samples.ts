@@ -39,10 +39,11 @@ function createReportingCluster(): FakeCluster {
     { name: 'quorum-probe', image: 'quorum-probe:1', ports: [{ containerPort: 4888 }] },
   ];
   const [first] = Object.values(cluster.pods);
-  const others = [1, 2].map((index) => pod(`zookeeper-${index}`, ADDRESSES[index] ?? ''));
-  return withObjects(withPod(cluster, name, { forward: { ...first?.forward, 4888: response } }), {
-    pods: [pod(name, ADDRESSES[0] ?? '', { spec: { containers } }), ...others],
-  });
+  const pods = ADDRESSES.slice(0, 3).map((address, index) =>
+    pod(`zookeeper-${index}`, address, index === 0 ? { spec: { containers } } : {}),
+  );
+  const forward = { ...first?.forward, 4888: response };
+  return withObjects(withPod(cluster, name, { forward }), { pods });
 }
 
 const files: Record<string, string> = {
