@@ -1,36 +1,26 @@
 import { listClientPorts, type Profile, type QuorumRule } from '../model/profile.ts';
 import { profileSchema } from '../model/profile-schema.ts';
-import { SRVR_PROTOCOL } from '../model/status-query-schema.ts';
-import { isRecord, parseYamlFile } from './config-file.ts';
+import { parseYamlFile } from './config-file.ts';
+import { upgradeProfile, upgradeProfileSyntax } from './upgrade-profile.ts';
 import { formatTypoSuggestion, quote, UsageError } from './usage-error.ts';
 import { validatePortOverrides } from './values.ts';
 
 /** Parses and validates a custom profile. Throws a UsageError that names the file and the field. */
 export function readProfileFile(file: string, text: string): Profile {
-  const parsed = profileSchema.safeParse(upgradeLegacyProfile(parseYamlFile(file, text)));
+  const parsed = profileSchema.safeParse(upgradeProfileSyntax(parseYamlFile(file, text)));
   if (!parsed.success) {
     const [issue] = parsed.error.issues;
     throw new UsageError(
       `${file}: ${issue === undefined ? 'the file is not a valid profile' : describeIssue(issue)}`,
     );
   }
+  const profile = upgradeProfile(parsed.data);
   try {
-    checkConsistency(parsed.data);
+    checkConsistency(profile);
   } catch (error) {
     throw error instanceof UsageError ? new UsageError(`${file}: ${error.message}`) : error;
   }
-  return addImpliedStatus(parsed.data);
-}
-
-/**
- * Upgrades an older profile that has no `status` section. That section defines how to query the
- * server. Older profiles only name a status command, in the `ownWord` field.
- */
-function addImpliedStatus(profile: Profile): Profile {
-  const client = profile.ports.find(({ links }) => links.kind === 'clients');
-  if (profile.status !== undefined || profile.ownWord === null || client === undefined)
-    return profile;
-  return { ...profile, status: { protocol: SRVR_PROTOCOL, port: client.role } };
+  return profile;
 }
 
 /**
@@ -123,45 +113,4 @@ function listRulePorts(rule: QuorumRule) {
   return rule.kind === 'hub'
     ? [port, { field: 'election', role: rule.election, shape: 'pairwise' }]
     : [port];
-}
-
-/**
- * Maps the legacy names of the all-to-all topologies to the `bothWays` field. `bothWays` is true if
- * each member opens its own connection to every other member.
- */
-const BOTH_WAYS_BY_LEGACY_TOPOLOGY = new Map([
-  ['mesh', false],
-  ['mesh-both-ways', true],
-]);
-
-/**
- * Converts a profile file from the legacy format to the current one. In the legacy format, a port's
- * topology (`links`) was a string instead of an object, and the all-to-all topology was called
- * `mesh`. Any other input is returned unchanged.
- */
-function upgradeLegacyProfile(profile: unknown): unknown {
-  if (!isRecord(profile)) return profile;
-  const { ports, quorum } = profile;
-  const isOld =
-    Array.isArray(ports) &&
-    ports.some((port) => isRecord(port) && typeof port['links'] === 'string');
-  return {
-    // Legacy profiles could not name the server's status command (`ownWord`). Default to `srvr` for
-    // leader-follower (`hub`) profiles, because the only such system at the time supported `srvr`.
-    ...(isOld && isRecord(quorum) && quorum['kind'] === 'hub' ? { ownWord: 'srvr' } : {}),
-    ...profile,
-    ...(Array.isArray(ports) ? { ports: ports.map(upgradeLegacyPort) } : {}),
-    ...(isRecord(quorum) && quorum['kind'] === 'mesh'
-      ? { quorum: { ...quorum, kind: 'pairwise' } }
-      : {}),
-  };
-}
-
-function upgradeLegacyPort(port: unknown): unknown {
-  if (!isRecord(port) || typeof port['links'] !== 'string') return port;
-  const { perPair = null, ...rest } = port;
-  const kind = port['links'];
-  const bothWays = BOTH_WAYS_BY_LEGACY_TOPOLOGY.get(kind);
-  const shape = bothWays === undefined ? { kind } : { kind: 'pairwise', bothWays };
-  return { ...rest, links: perPair === null ? shape : { ...shape, perPair } };
 }

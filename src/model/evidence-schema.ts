@@ -127,8 +127,7 @@ const envoyPort = z.strictObject({
   causes: z.array(z.enum(LOOPBACK_FORWARDING_CAUSES)).max(8),
   /** The Sidecar resource whose ingress defines the port's listener, or null if none is known. */
   sidecar: resource.nullable(),
-  // The following fields have defaults so that diagnostic data saved by earlier quorum-probe
-  // releases, which lacks them, can still be loaded.
+  // The following fields have defaults, because a saved folder may lack them.
   /** The protocol that the proxy expects on inbound connections. */
   protocol: z.enum(['tcp', 'http', 'unknown']).default('unknown'),
   /**

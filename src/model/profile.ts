@@ -3,8 +3,12 @@ import type * as z from 'zod';
 import type { profileSchema } from './profile-schema.ts';
 import type { Immutable } from './vocabulary.ts';
 
-/** Describes a clustered system. The fields are documented in profile-schema.ts. */
-export type Profile = Immutable<z.infer<typeof profileSchema>>;
+/** The content of a valid profile file. The fields are documented in profile-schema.ts. */
+export type ProfileFile = Immutable<z.infer<typeof profileSchema>>;
+/** Describes a clustered system. */
+export interface Profile extends ProfileFile {
+  readonly dataCheck: NonNullable<ProfileFile['dataCheck']>;
+}
 export type PortSpec = Profile['ports'][number];
 /** The number of connections between two healthy members. */
 type PairLinks = Extract<PortSpec['links'], { kind: 'hub' }>['perPair'];

@@ -85,8 +85,6 @@ const failoverSchema = z.strictObject({
   activity: printableTextSchema.nullable(),
   /** True if the voters agree that a primary is down. */
   isPrimaryDown: z.boolean().optional(),
-  // Only the folders that release 0.4.0 saved have this field.
-  command: printableTextSchema.optional(),
   /** The ports of the primaries, which may differ from those in the profile. */
   ports: z.array(countSchema).max(MAX_SERVER_MEMBERS),
   /** One clause for each working primary that no replica could take over from. */
@@ -108,8 +106,6 @@ export const serverStatusSchema = z.strictObject({
    * its database is full.
    */
   warning: printableTextSchema.nullable(),
-  /** Stands for the `refusal` in the folders that release 0.6.0 saved. */
-  blocksWrites: z.boolean().optional(),
   /** The fixed code of `warning`, which decides whether writes fail. */
   refusal: z.enum(REFUSAL_CODES).optional(),
   /** Present if the server answered, but withheld what would show a `refusal`. The clause says what is missing. */

@@ -1,5 +1,5 @@
 import type * as z from 'zod';
-import { getRefusalCode, type RefusalCode } from '../problems/write-effects.ts';
+import type { RefusalCode } from '../problems/write-effects.ts';
 import { type DataHistory, type DataReading, recordDataReading } from './data-readings.ts';
 import type { serverStatusSchema } from './server-status-schema.ts';
 import type { Immutable } from './vocabulary.ts';
@@ -127,9 +127,8 @@ export function findRefusal(
       reason: `no server accepts writes, because ${failover.activity}`,
       code: 'primary-down',
     };
-  const code = getRefusalCode(status);
-  if (warning === null && code === undefined) return null;
-  return { reason: warning ?? 'the server reports that it rejects writes', code };
+  if (warning === null && refusal === undefined) return null;
+  return { reason: warning ?? 'the server reports that it rejects writes', code: refusal };
 }
 
 /**

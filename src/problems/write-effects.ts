@@ -54,14 +54,3 @@ export const SERVER_REFUSALS: Readonly<Record<RefusalCode, WriteEffect>> = {
   'primary-refuses-connections': { fails: 'on-writer', reason: 'connections-refused' },
   'member-refuses-connections': { fails: 'on-all-members', reason: 'connections-refused' },
 };
-
-/** Reads the code of a status or of a profile's rule. `blocksWrites` is the form that release 0.6.0 used. */
-export function getRefusalCode({
-  refusal,
-  blocksWrites,
-}: {
-  readonly refusal?: RefusalCode | undefined;
-  readonly blocksWrites?: boolean | undefined;
-}): RefusalCode | undefined {
-  return refusal ?? (blocksWrites ? 'writes-refused' : undefined);
-}

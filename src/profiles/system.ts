@@ -1,4 +1,4 @@
-import type { PortSpec, TroubleshootingAdvice } from '../model/profile.ts';
+import type { PortSpec, StatusQuery, TroubleshootingAdvice } from '../model/profile.ts';
 
 /**
  * Default values (all null) for the optional system-specific hints that appear in problem
@@ -27,4 +27,12 @@ export function definePort(
   const mayBeIdleCut = !('perPair' in links);
   const defaults = { listens: 'every-member', links, defaultBind, title, mayBeIdleCut } as const;
   return { role, ports, ...defaults, heartbeat: null, ...others };
+}
+
+/** Returns true if the server's own status can show that its stop would be harmful. */
+export function canShowStopRisk(status: StatusQuery | undefined): boolean {
+  if (status?.protocol === 'http')
+    return status.rules.some(({ stopRisk }) => stopRisk !== undefined);
+  const protocol = status?.protocol;
+  return protocol === 'cassandra' || protocol === 'redis-cluster' || protocol === 'redis-sentinel';
 }

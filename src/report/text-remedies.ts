@@ -1,6 +1,6 @@
 /**
- * Converts remedies that arrive as text to steps. The reports of sidecars, saved folders and custom profiles of every
- * release have such text, and this is the only code that reads its words.
+ * Converts remedies that arrive as text to steps. The reports of sidecars, saved folders and custom profiles
+ * have such text, and this is the only code that reads its words.
  */
 import type { LogSignature } from '../model/log-schema.ts';
 import { AMBIENT_TUNNEL_PORT, MESH_HINT_BY_KIND } from '../problems/mesh-advice.ts';
@@ -33,12 +33,7 @@ export function readSignatureSteps(signature: LogSignature): Steps {
   if (steps !== undefined) return steps;
   if (rebuild !== undefined) return readRebuild(rebuild);
   const action = remedy.includes(REPLACE_PODS.text) ? 'change-template' : 'advise';
-  return splitText(signature, changesData(signature) ? 'edit-files' : action);
-}
-
-/** Returns true if the remedy writes, moves or deletes data. A profile that an early release printed has only the hint. */
-export function changesData({ changesData: isDeclared, remedy }: LogSignature): boolean {
-  return isDeclared ?? remedy.includes(VOLUME_REPAIR_HINT.text);
+  return splitText(signature, signature.changesData ? 'edit-files' : action);
 }
 
 function readRebuild({

@@ -7,6 +7,7 @@ import { readProfileFile } from '../../src/config/profile-file.ts';
 import { UsageError } from '../../src/config/usage-error.ts';
 import { getBuiltInProfile } from '../../src/config/values.ts';
 import { buildProfileJsonSchema } from '../../src/model/profile-schema.ts';
+import { VOLUME_REPAIR_HINT } from '../../src/problems/steps.ts';
 import { PROFILES_WITH_LOGS } from '../../src/profiles/logs/index.ts';
 import { invoke } from './invocation.ts';
 
@@ -28,7 +29,7 @@ for (const name of ['zookeeper', 'rabbitmq', 'etcd'] as const) {
   test(`reads ${name} in the legacy profile format`, () => {
     const file = new URL(`../fixtures/profiles/old-form-${name}.yaml`, import.meta.url);
     const read = readProfileFile('old.yaml', readFileSync(file, 'utf8'));
-    const { advice, status, logs, dataCheck, rolloutCheckedAgainst, ...now } =
+    const { advice, status, logs, rolloutCheckedAgainst, ...now } =
       PROFILES_WITH_LOGS.get(name) ?? assert.fail(`no ${name}`);
     const { listenEverywhere, memberList, keepalive } = advice;
     assert.deepEqual(read, {
@@ -36,6 +37,7 @@ for (const name of ['zookeeper', 'rabbitmq', 'etcd'] as const) {
       ...(now.ownWord === null ? {} : { status }),
       ready: read.ready,
       checkedAgainst: null,
+      dataCheck: 'vote',
       ports: now.ports.map(({ clientLimit, usesHttp, ...port }) => ({ ...port, heartbeat: null })),
       advice: {
         listenEverywhere,
@@ -50,6 +52,52 @@ for (const name of ['zookeeper', 'rabbitmq', 'etcd'] as const) {
     });
   });
 }
+
+function readChangedProfile(name: string, changes: object) {
+  return readProfileFile('own.yaml', JSON.stringify({ ...getBuiltInProfile(name), ...changes }));
+}
+
+test('a missing dataCheck follows from the advice and from the status', () => {
+  const { advice } = getBuiltInProfile('etcd');
+  for (const [name, changes, expected] of [
+    ['etcd', {}, 'vote'],
+    ['elasticsearch', { advice }, 'status'],
+    ['redis-cluster', {}, 'status'],
+    ['elasticsearch', {}, 'none'],
+  ] as const) {
+    const { dataCheck } = readChangedProfile(name, { ...changes, dataCheck: undefined });
+    assert.equal(dataCheck, expected, name);
+  }
+});
+
+test('blocksWrites becomes a refusal, unless the rule names one', () => {
+  const { status } = getBuiltInProfile('etcd');
+  const rule = { when: {}, warning: 'it is full' };
+  const rules = [
+    { ...rule, blocksWrites: true },
+    { ...rule, blocksWrites: true, refusal: 'database-full' },
+    { ...rule, blocksWrites: false },
+  ];
+  assert.deepEqual(readChangedProfile('etcd', { status: { ...status, rules } }).status, {
+    ...status,
+    rules: [{ ...rule, refusal: 'writes-refused' }, { ...rule, refusal: 'database-full' }, rule],
+  });
+});
+
+test('the hint for volumes implies changesData, unless the signature sets that key', () => {
+  const remedy = `Rename the lock file. ${VOLUME_REPAIR_HINT.text}`;
+  const signature = { code: 'custom', pattern: 'x', title: 'x', cause: 'x', remedy };
+  const signatures = [
+    signature,
+    { ...signature, changesData: false },
+    { ...signature, remedy: 'Wait.' },
+  ];
+  const { logs } = readChangedProfile('etcd', { logs: { signatures } });
+  assert.deepEqual(
+    logs?.signatures.map(({ changesData }) => changesData),
+    [true, false, undefined],
+  );
+});
 
 test('reports errors in the legacy profile format', () => {
   const file = new URL('../fixtures/profiles/old-form-etcd.yaml', import.meta.url);

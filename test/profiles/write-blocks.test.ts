@@ -69,7 +69,7 @@ test('an empty response shows that nothing is blocked only if its code is 204', 
       {
         when: { 'alarm.code': '200', 'alarm.json.full': 'true' },
         warning: 'the disk is full',
-        blocksWrites: true,
+        refusal: 'writes-refused',
       },
       { when: {}, state: 'serving' },
     ],

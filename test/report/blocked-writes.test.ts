@@ -32,9 +32,9 @@ for (const [state, rows, fields, stalledMs, reason] of [
   ['a full database', LEARNER, FULL, 0, 'database-full'],
   ['a primary that is down', LEARNER, NO_PRIMARY, 0, 'no-primary'],
   [
-    'a refusal that 0.6.0 saved',
+    'a refusal without a specific reason',
     LEARNER,
-    { warning: 'it is full', blocksWrites: true },
+    { warning: 'it is full', refusal: 'writes-refused' },
     0,
     'writes-refused',
   ],

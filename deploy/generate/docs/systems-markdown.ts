@@ -22,15 +22,7 @@ export function renderSystems(): string {
       'Rollout under writes',
     ],
     [...PROFILES.values()].map(
-      ({
-        name,
-        title,
-        ports,
-        status,
-        dataCheck = 'vote',
-        checkedAgainst,
-        rolloutCheckedAgainst,
-      }) => {
+      ({ name, title, ports, status, dataCheck, checkedAgainst, rolloutCheckedAgainst }) => {
         const byRole = ports.map(
           ({ role, ports: numbers, listens, alsoUsedBy }) =>
             `${role} ${numbers.join(', ')}${listens === 'optional' ? ' (optional)' : ''}${alsoUsedBy === undefined ? '' : ` (also ${alsoUsedBy})`}`,

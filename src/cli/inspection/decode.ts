@@ -19,7 +19,6 @@ import { PROFILES } from '../../profiles/index.ts';
 import { addSecondaryAddresses } from '../../quorum/members/pod-addresses.ts';
 import { parseKernelTcpCounters, parseProcNetCounterGroup } from '../../sockets/counters.ts';
 import { createLogAnalyzer } from '../logs/analyzer.ts';
-import { createLogScanner } from '../logs/scanner.ts';
 import type { ParsedEnsembleData } from './analyze/analyze.ts';
 import { missesVoters } from './analyze/causes/scaling-causes.ts';
 import { isContainerFailing } from './analyze/containers.ts';
@@ -27,7 +26,7 @@ import type { ParsedMemberData, ParsedSocketSnapshot } from './analyze/evaluate-
 import { describePortChange } from './checks/port-checks.ts';
 import type { CollectedEnsembleData, CollectedPod, PodProcSnapshot } from './collect/collection.ts';
 import { resolveProfile } from './collect/detect-profile.ts';
-import { convertLegacyPodStatus, isKnownSidecar } from './collect/pod-details.ts';
+import { isKnownSidecar } from './collect/pod-details.ts';
 import {
   addPorts,
   findPortDifferences,
@@ -38,8 +37,6 @@ import { isUnansweredRead, parseSocketTable } from './collect/read-pod.ts';
 import { type Membership, resolveMembership } from './collect/resolve-membership.ts';
 import { hasInconclusiveTimeout } from './collect/status-timeouts.ts';
 import type { DetectionOverrides } from './request.ts';
-
-type LogResult = NonNullable<CollectedPod['log']>;
 
 /**
  * Parses the raw /proc files and status responses of all pods into the per-member data that
@@ -146,9 +143,8 @@ function decodeMember(
     sidecarState: pod.sidecarState,
     envoy: pod.envoy,
     ...decodeDataServer(pod, profile),
-    hasDetails: pod.details !== null,
-    log: pod.log && updateSignature(pod.log, profile),
-    exitLog: pod.exitLog && updateSignature(pod.exitLog, profile),
+    log: pod.log,
+    exitLog: pod.exitLog,
     configuredMembers: pod.configuredMembers,
     revision: pod.revision,
     server: pod.server?.status ?? null,
@@ -163,51 +159,26 @@ function decodeMember(
 }
 
 /**
- * Releases before 0.7.0 saved a separate data server as a sidecar, with only the last lines of its
- * log. In their folders, that server is the container that fails while the data server does not answer.
+ * The container of a separate data server is not recognized if it has an unknown image and declares no
+ * port. It is then taken to be the container that fails while the data server does not answer.
  */
 function decodeDataServer(
-  { facts, details: saved, server, dataLog }: CollectedPod,
+  { details, server, dataLog }: CollectedPod,
   profile: Profile,
 ): Pick<ParsedMemberData, 'details' | 'dataLog'> {
-  const details = saved ?? convertLegacyPodStatus(facts);
   const { role, isDenied } = server?.status.replication ?? {};
   const isSilent = role === 'unknown' && !isDenied && listDataServerPorts(profile).length > 0;
   const failed = details.containers.find(
     (one) => one.role === 'sidecar' && !isKnownSidecar(one.name) && isContainerFailing(one),
   );
   if (!isSilent || !failed || details.containers.some(({ isDataServer }) => isDataServer))
-    return { details, dataLog: dataLog && updateSignature(dataLog, profile) };
+    return { details, dataLog };
   const analyzer = createLogAnalyzer(profile.logs);
   for (const line of failed.logTail ?? []) analyzer.push(line);
   const containers = details.containers.map((one) =>
     one === failed ? { ...one, isDataServer: true as const } : one,
   );
   return { details: { ...details, containers }, dataLog: analyzer.getResult() };
-}
-
-/**
- * Replaces a signature that an earlier release saved with the current one, because its advice may have
- * been corrected since. The lines of a symptom are matched again, because its code may have changed too.
- */
-function updateSignature(log: LogResult, { logs }: Profile): LogResult {
-  if (log.match === null) return log;
-  const { signature: saved, lines } = log.match;
-  if (!saved.symptom) {
-    const current = logs?.signatures.find(
-      ({ code, pattern, title }) =>
-        code === saved.code && (pattern === saved.pattern || title === saved.title),
-    );
-    return { ...log, match: { lines, signature: current ?? saved } };
-  }
-  const signatures = logs?.signatures.filter(({ symptom }) => symptom) ?? [];
-  if (
-    signatures.some(({ pattern, remedy }) => pattern === saved.pattern && remedy === saved.remedy)
-  )
-    return log;
-  const scanner = createLogScanner({ signatures });
-  for (const line of lines) scanner.push(line);
-  return { ...log, match: { lines, signature: scanner.getResult().match?.signature ?? saved } };
 }
 
 /**
@@ -297,8 +268,7 @@ function parseProcSnapshot(
 }
 
 function buildQueryResults({ srvr, server, envoy }: CollectedPod, atMs: number): QueryResults {
-  // Data from older releases of `diagnose --save` has no `server` field. In that case, derive the
-  // server's status from the saved `srvr` response.
+  // If a later status request has failed, only the first response to `srvr` shows the server's status.
   const fromSrvr =
     srvr === null || srvr.kind === 'failed'
       ? null

@@ -136,7 +136,7 @@ async function addExplanations(
   const readsSidecarPolicy = collection.pods.some(
     ({ facts, details }) =>
       (explainsFailure && facts.phase === 'Absent') ||
-      (details?.admittedSidecar && (explainsFailure || details.sidecarRequests)),
+      (details.admittedSidecar && (explainsFailure || details.sidecarRequests)),
   );
   if (!readsMesh && !readsSidecarPolicy) return collection;
   dependencies.onProgress(explainsFailure ? 'reading logs and events' : 'reading the policies');

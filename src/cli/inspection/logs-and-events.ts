@@ -22,7 +22,7 @@ import { readCpuThrottling } from './collect/cpu-throttling.ts';
 import { collectOrReportGap } from './collect/gaps.ts';
 import type { KubeletRequests } from './collect/kubelet-requests.ts';
 import type { EnsembleKubernetesObjects } from './collect/locate.ts';
-import { EMPTY_POD_DETAILS, findDataContainer } from './collect/pod-details.ts';
+import { findDataContainer } from './collect/pod-details.ts';
 import { type PodEvent, readPodEvents } from './collect/pod-events.ts';
 import {
   checkClusterDns,
@@ -91,7 +91,7 @@ export async function addLogsAndEvents(
     const isFailing = failingMembers.includes(name);
     const loop = restartLoops.get(name);
     if (!isFailing && ready !== false && loop === undefined) return collected;
-    const details = collected.details ?? EMPTY_POD_DETAILS;
+    const { details } = collected;
     const pod = located.pods.find(({ metadata }) => metadata.name === name);
     const inPod = pod === undefined ? kubectl : kubelets.getClient(pod);
     const blocker = findBlockingContainer(details.containers);
@@ -147,11 +147,10 @@ export async function addLogsAndEvents(
     const { facts, details, server } = collected;
     const { role, problem } = server?.status.replication ?? {};
     const pod = located.pods.find(({ metadata }) => metadata.name === facts.name);
-    const isFailing =
-      (role === 'replica' && problem) || findFailedDataServer(details?.containers ?? []);
+    const isFailing = (role === 'replica' && problem) || findFailedDataServer(details.containers);
     if (getStopRequirements(profile).dataCheck !== 'data-server' || !isFailing || !pod)
       return collected;
-    const container = details?.containers.find(
+    const container = details.containers.find(
       ({ name }) => name === findDataContainer(pod, profile)?.name,
     );
     const dataLog = await scanServerLog(

@@ -40,7 +40,7 @@ export function readProblemSteps(
     : [...addRequirement('quorum', steps), ...addRequirement('no-quorum', alternative)];
 }
 
-/** The text that earlier releases have for these codes presupposes a quorum. */
+/** A text has no conditions, and the usual remedy for these codes presupposes a quorum. */
 function listStepsWithoutQuorum(code: string, advice: TroubleshootingAdvice): Steps {
   if (code === 'stale-peer-address')
     return listStaleAddressSteps(advice, { hasOldPeer: true, hasOldPrimary: false });

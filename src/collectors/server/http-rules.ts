@@ -6,7 +6,6 @@ import {
   type ServerStatus,
 } from '../../model/server-status.ts';
 import { MAX_SERVER_MEMBERS } from '../../model/vocabulary.ts';
-import { getRefusalCode } from '../../problems/write-effects.ts';
 import { isBuiltInStatusPattern } from '../../profiles/patterns.ts';
 import {
   type BacktrackingBudget,
@@ -83,7 +82,7 @@ export function deriveStatusFromHttpResponses(
   const activeVoters = readActiveVoters(query, responses);
   return createServerStatus(state, {
     ...describeRefusal(rules),
-    ...(!rules.some(getRefusalCode) && describeUnreadRefusal(query, responses, budget)),
+    ...(!rules.some((rule) => rule.refusal) && describeUnreadRefusal(query, responses, budget)),
     stopRisk: risks[0]?.stopRisk ?? null,
     ...(risks.length > 0 && risks.every(({ routine }) => routine) && { isStopRiskRoutine: true }),
     ...describeUnreadStopRisk(query, responses, budget),
@@ -97,7 +96,7 @@ export function deriveStatusFromHttpResponses(
 }
 
 function describeRefusal(rules: readonly StatusRule[]): Pick<ServerStatus, 'warning' | 'refusal'> {
-  const [refusal] = rules.flatMap((rule) => getRefusalCode(rule) ?? []);
+  const [refusal] = rules.flatMap((rule) => rule.refusal ?? []);
   const warning = rules.find((rule) => rule.warning !== undefined)?.warning ?? null;
   return { warning, ...(refusal && { refusal }) };
 }
@@ -109,7 +108,7 @@ function describeUnreadRefusal(
   budget: BacktrackingBudget,
 ): Pick<ServerStatus, 'unreadRefusal'> {
   const expected = requests.filter(({ when = {} }) => matchesAll(responses, when, budget));
-  for (const [refusal, group] of groupBy(rules, getRefusalCode)) {
+  for (const [refusal, group] of groupBy(rules, (rule) => rule.refusal)) {
     const fields = group.flatMap(({ when }) => Object.keys(when));
     const sources = expected.filter(({ name }) => fields.some((one) => one.startsWith(`${name}.`)));
     const [path] = sources[0]?.path.split('?') ?? [];

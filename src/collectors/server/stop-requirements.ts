@@ -1,23 +1,17 @@
 import { listOptionalDataPorts, type Profile } from '../../model/profile.ts';
 import type { StopRequirements } from '../../model/stop-checks.ts';
+import { canShowStopRisk } from '../../profiles/system.ts';
 
 /** States what a stop depends on, by what the profile's status protocol can show. */
 export function getStopRequirements(profile: Profile): StopRequirements {
-  const { status, advice } = profile;
+  const { status, dataCheck } = profile;
   const protocol = status?.protocol;
-  const needsOwnStatus =
-    status?.protocol === 'http'
-      ? status.rules.some(({ stopRisk }) => stopRisk !== undefined)
-      : protocol === 'cassandra' || protocol === 'redis-cluster' || protocol === 'redis-sentinel';
-  // The profile files of earlier releases have no `dataCheck`.
-  const implied = needsOwnStatus ? 'status' : 'vote';
-  const dataCheck = profile.dataCheck ?? (advice.rolloutWithClientData ? 'none' : implied);
   const hasDataServer = dataCheck === 'status' && listDataServerPorts(profile).length > 0;
   const http = status?.protocol === 'http' ? status : undefined;
   const hasShardPrimaries = dataCheck === 'status' && protocol === 'redis-cluster';
   return {
     needsStatus: status !== undefined,
-    needsOwnStatus,
+    needsOwnStatus: canShowStopRisk(status),
     needsSameData: protocol === 'zookeeper',
     dataCheck: hasDataServer ? 'data-server' : dataCheck,
     needsRedundancy:

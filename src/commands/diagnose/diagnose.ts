@@ -1,5 +1,4 @@
 import type { EnsembleDiagnosis, Health } from '../../cli/inspection/analyze/schema.ts';
-import { deriveChangeHistory } from '../../cli/inspection/collect/changes.ts';
 import { applyDetectionOverrides } from '../../cli/inspection/collect/collect.ts';
 import { addPodLogin } from '../../cli/inspection/collect/fetch-login.ts';
 import { loadCollectedData, saveCollectedData } from '../../cli/inspection/collect/folder.ts';
@@ -47,8 +46,8 @@ export async function diagnose(args: readonly string[], io: DiagnoseIo): Promise
     if (source.kind === 'log') {
       return printDiagnosis(await diagnoseLogFile(source.path, overrides.profile), settings, io);
     }
-    const saved = applyDetectionOverrides(await loadCollectedData(source.path), overrides);
-    const collection = { ...saved, changes: saved.changes ?? deriveChangeHistory(saved) };
+    const saved = await loadCollectedData(source.path, overrides.profile);
+    const collection = applyDetectionOverrides(saved, overrides);
     return printDiagnosis(analyzeCollectedData(collection, overrides).diagnosis, settings, io);
   } catch (error) {
     return reportUsageError(error, io);

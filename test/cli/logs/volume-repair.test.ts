@@ -18,10 +18,6 @@ test('a field of the signature, and not the wording, marks a remedy that changes
   assert.equal(changesData({ remedy: 'A pod with a local volume cannot move.' }), false);
 });
 
-test('a profile that an earlier release printed is recognized by the hint', () => {
-  assert.equal(changesData({ remedy: `Rename the lock file. ${VOLUME_REPAIR_HINT.text}` }), true);
-});
-
 test('every built-in remedy that repairs a volume has the field', () => {
   for (const { name, logs } of PROFILES_WITH_LOGS.values()) {
     for (const { code, remedy, changesData } of logs?.signatures ?? []) {

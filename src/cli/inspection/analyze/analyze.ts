@@ -117,7 +117,7 @@ export function analyzeEnsemble(evidence: ParsedEnsembleData): EnsembleAnalysis 
   const hasQuorum =
     ensemble !== null && facts !== null && isQuorumConfirmed(ensemble, facts, members);
   const voterList = facts?.voterList ?? null;
-  const restartLoops = findRestartLoops(members, evidence.changes);
+  const restartLoops = findRestartLoops(members);
   const context = {
     members,
     paths,

@@ -69,8 +69,6 @@ export interface ParsedMemberData extends PodStatusSummary {
   /** The mesh proxy's configuration, which may be known even if the sockets are not. */
   readonly envoy?: CollectedPod['envoy'];
   readonly details: PodFailureDetails;
-  /** False for data from a release that saved neither conditions nor events. */
-  readonly hasDetails: boolean;
   readonly server: ServerStatus | null;
   /** True if `server` is null because of timeouts that a slow path to the pod may have caused. */
   readonly isStatusInconclusive: boolean;
@@ -139,13 +137,9 @@ export function evaluateMemberQuorumState(
 
 /** Returns true if the sockets or the pod status show that the server is not running. */
 export function isMemberDown(member: EvaluatedMember): boolean {
-  const { report, failure, details } = member;
+  const { report, failure } = member;
   if (report !== null) return report.role === 'absent';
-  const server = findServerContainerState(member);
-  // Earlier releases of `diagnose --save` recorded only the failing containers. If the server's
-  // container is not among them, the server was running.
-  if (server === undefined && details.containers.length > 0) return false;
-  return failure === 'not-running' || server?.isRunning === false;
+  return failure === 'not-running' || findServerContainerState(member)?.isRunning === false;
 }
 
 /** Returns true if the member is a leader and has a quorum among the voters that it knows. */

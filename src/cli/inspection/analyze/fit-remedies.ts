@@ -7,7 +7,6 @@ import { selectSteps } from '../../../problems/select-steps.ts';
 import { createStep, getEffect, type Steps } from '../../../problems/steps.ts';
 import { joinWithAnd } from '../../../util/pure/lists.ts';
 import { formatStatefulSetTarget, quoteShellArgument } from '../../../util/pure/shell.ts';
-import { ROLLING_UPDATE } from '../../kubernetes/stateful-set.ts';
 import { getProblemDefinition, hasTrait } from '../../problems/causes.ts';
 import type { ChangeHistory } from '../collect/change-history.ts';
 import { lacksVolume } from './causes/event-causes.ts';
@@ -36,7 +35,7 @@ export function assessClusterState(
     ...assessCopies(context),
     pods,
     namespace,
-    rollingUpdate: set && describeRollingUpdate(set, namespace, strategyPatch),
+    rollingUpdate: set && describeRollingUpdate(set, strategyPatch),
     template:
       target && mayEdit && container !== undefined
         ? { target, container: quoteShellArgument(container) }
@@ -45,22 +44,12 @@ export function assessClusterState(
 }
 
 function describeRollingUpdate(
-  { name, pauseCommand, resumeCommand, owner }: NonNullable<ChangeHistory['set']>,
-  namespace: string | null,
+  { pauseCommand, resumeCommand, owner }: NonNullable<ChangeHistory['set']>,
   partitionCommand: string | undefined,
 ): RollingUpdate | null {
-  // The folders of earlier releases lack the StatefulSet's own strategy.
-  const patch = quoteShellArgument(JSON.stringify({ spec: { updateStrategy: ROLLING_UPDATE } }));
-  return pauseCommand === null
+  return pauseCommand === null || resumeCommand === undefined
     ? null
-    : {
-        pauseCommand,
-        resumeCommand:
-          resumeCommand ??
-          `kubectl patch ${formatStatefulSetTarget({ name, namespace })} --type=merge -p ${patch}`,
-        partitionCommand,
-        hasOwner: owner !== null,
-      };
+    : { pauseCommand, resumeCommand, partitionCommand, hasOwner: owner !== null };
 }
 
 /** Returns the cause with the steps that are possible and safe in the ensemble's present state. */

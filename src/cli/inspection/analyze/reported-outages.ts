@@ -56,10 +56,10 @@ export function blocksWrites(code: string, member: EvaluatedMember): boolean {
   const reason = getOutageReason(member);
   if (writes !== 'by-refusal')
     return writes !== undefined && 'reason' in writes && writes.reason === reason;
-  if (reason !== undefined)
-    return (code === 'server-rejects-connections') === (reason === 'connections-refused');
-  // The folders of releases before 0.8.0 have no reason, so the refusal of a primary stands for it.
-  return member.sidecarState === undefined && member.probe?.dataServer?.role === 'primary';
+  return (
+    reason !== undefined &&
+    (code === 'server-rejects-connections') === (reason === 'connections-refused')
+  );
 }
 
 /** Returns true if the cause reports a shard without a primary. Only the servers' status shows where its copies are. */

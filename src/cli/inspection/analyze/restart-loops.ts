@@ -3,7 +3,6 @@
  * shows the fault. That status dates the last two restarts: the start and the end of the previous run.
  */
 import { computeMajorityThreshold } from '../../../quorum/members/resolve-members.ts';
-import type { ChangeHistory } from '../collect/change-history.ts';
 import { hasExitedWithError, type RestartLoop } from './containers.ts';
 import { type EvaluatedMember, isInQuorum, type ParsedMemberData } from './evaluate-member.ts';
 
@@ -28,18 +27,14 @@ const FIRST_START_MS = { ownError: 180_000, killed: 30_000 };
  */
 export function findRestartLoops(
   members: readonly EvaluatedMember[],
-  history: ChangeHistory | undefined,
 ): ReadonlyMap<string, RestartLoop> {
-  const findSaved = (name: string) => history?.pods.find((pod) => pod.name === name);
-  const getPodAgeMs = ({ name, details }: ParsedMemberData) =>
-    details.ageMs ?? findSaved(name)?.ageMs ?? null;
-  const majorityAgeMs = members
-    .flatMap((member) => getPodAgeMs(member) ?? [])
-    .sort((a, b) => b - a)[computeMajorityThreshold(members.length) - 1];
+  const majorityAgeMs = members.flatMap(({ details }) => details.ageMs ?? []).sort((a, b) => b - a)[
+    computeMajorityThreshold(members.length) - 1
+  ];
   const restarted = members.flatMap((member) => {
-    const ageMs = getPodAgeMs(member);
+    const ageMs = member.details.ageMs ?? null;
     const sinceFirstStartMs = ageMs === null ? null : Math.min(ageMs, majorityAgeMs ?? ageMs);
-    return listRestartedServers(member, ageMs, findSaved(member.name)?.serverAgeMs ?? null)
+    return listRestartedServers(member, ageMs)
       .filter((loop) => !isInFirstStart(loop, sinceFirstStartMs) && !hasRecovered(loop))
       .map((loop) => ({ member, loop }));
   });
@@ -61,24 +56,20 @@ export function estimateLoopDurationMs({ restarts, lastRunMs, uptimeMs }: Restar
 }
 
 function listRestartedServers(
-  { details, restarts: podRestarts }: ParsedMemberData,
+  { details }: ParsedMemberData,
   podAgeMs: number | null,
-  serverAgeMs: number | null,
 ): RestartLoop[] {
   if (details.isTerminating) return [];
-  const exited = details.containers.filter(({ role, lastExit }) => role !== 'init' && lastExit);
-  return exited.flatMap((container) => {
-    const { role, isDataServer, isRunning, lastExit: exit, runs } = container;
-    if (exit === null || !isRunning || (role !== 'server' && !isDataServer)) return [];
+  return details.containers.flatMap((container) => {
+    const { role, isDataServer, lastExit: exit, runs } = container;
+    if (exit === null || runs === undefined || (role !== 'server' && !isDataServer)) return [];
     // The container runtime gives this reason to the containers that it has lost in a reboot of the node.
     if (exit.reason === 'Unknown' || exit.reason === 'ContainerStatusUnknown') return [];
-    // Earlier releases saved only the sum of a pod's restarts, and the ages only for a failing ensemble.
-    const restarts = runs?.restarts ?? Math.floor(podRestarts / exited.length);
-    const uptimeMs = runs?.uptimeMs ?? (role === 'server' ? serverAgeMs : null);
+    const { restarts, uptimeMs } = runs;
     if (restarts === 0) return [];
     const meanRunMs =
       podAgeMs === null || uptimeMs === null ? null : (podAgeMs - uptimeMs) / restarts;
-    return { container, exit, restarts, uptimeMs, lastRunMs: runs?.lastRunMs ?? meanRunMs };
+    return { container, exit, restarts, uptimeMs, lastRunMs: runs.lastRunMs ?? meanRunMs };
   });
 }
 

@@ -34,7 +34,6 @@ const CHECKS_BY_CODE: ReadonlyMap<string, Check> = new Map([
   ['peer-refuses-connections', checkRefusingPeer],
   ['data-dir-not-writable', checkUnwritableVolume],
   ['node-not-ready', checkLostNode],
-  ['names-of-no-pod', checkUnknownNames],
   ['members-unresolved', checkUnresolvedNames],
   ['leader-without-quorum', checkPresumedLeader],
   ['member-down', checkUnexplainedStop],
@@ -59,7 +58,7 @@ function dropIfEveryMember(contradicts: (member: EvaluatedMember, facts: Facts) 
       : cause;
 }
 
-/** In the oldest saved folders, only the report has the server's state. */
+/** If only the first status request was answered, only the report has the server's state. */
 function getServerState({ server, report }: EvaluatedMember) {
   return (server ?? report?.asked.server)?.state;
 }
@@ -180,19 +179,6 @@ function checkLostNode(cause: DiagnosedProblem, { affected }: Facts): DiagnosedP
     cause: 'The kubelet still answers, so the node has recovered or has only a partial fault.',
     steps: [createStep('check', "Read the node's conditions with kubectl describe node.")],
   };
-}
-
-/** Earlier releases saved this warning also for port numbers and for pods outside the target. */
-function checkUnknownNames(
-  cause: DiagnosedProblem,
-  { clientServices, members }: Facts,
-): DiagnosedProblem | null {
-  const otherPods = clientServices
-    .flatMap(({ endpoints }) => endpoints.flatMap(({ pod }) => pod ?? []))
-    .filter((pod) => !members.some(({ name }) => name === pod));
-  const isMistaken = (row: string) =>
-    /: \d+: /.test(row) || otherPods.some((pod) => row.includes(` ${pod}.`));
-  return cause.evidence.length > 0 && cause.evidence.every(isMistaken) ? null : cause;
 }
 
 /** `diagnose` does not look the names up. It infers this finding from a pod without an address. */

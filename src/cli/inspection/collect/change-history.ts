@@ -26,7 +26,7 @@ export const changeHistorySchema = z.strictObject({
       currentRevision: text.nullable(),
       /** The command that stops the controller from replacing pods. Null if it replaces none. */
       pauseCommand: text.nullable(),
-      /** The command that reverses `pauseCommand`. Earlier releases did not save it. */
+      /** The command that reverses `pauseCommand`. It is present unless that is null. */
       resumeCommand: text.optional(),
     })
     .nullable(),
@@ -44,7 +44,7 @@ export const changeHistorySchema = z.strictObject({
     number: z.int(),
     /** The time since the last write. A rollback writes a new number to an existing revision. */
     ageMs,
-    /** The time since the revision was created. Earlier releases did not save it. */
+    /** The time since the revision was created. */
     creationAgeMs: ageMs.optional(),
   }),
   comparisons: list({ from: text, to: text, fields: lines }),

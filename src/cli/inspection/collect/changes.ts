@@ -19,7 +19,7 @@ import {
   requiresManualPodReplacement,
 } from '../../kubernetes/stateful-set.ts';
 import { type ChangeHistory, MAX_HISTORY_ITEMS, type ObjectOwner } from './change-history.ts';
-import type { CollectedEnsembleData } from './collection.ts';
+import type { CollectedEnsembleData, CollectedPod } from './collection.ts';
 import type { GapReporter } from './gaps.ts';
 import type { EnsembleKubernetesObjects } from './locate.ts';
 import { findServerContainer } from './pod-details.ts';
@@ -91,8 +91,13 @@ export async function fetchChangeHistory(
   };
 }
 
-/** Builds a history from the pods' revision names, which are all that earlier releases saved. */
-export function deriveChangeHistory({ pods, surroundings }: CollectedEnsembleData): ChangeHistory {
+/** Builds a history from the pods' revision names, for the case that the revisions themselves were not read. */
+export function deriveChangeHistory({
+  pods,
+  surroundings,
+}: Pick<CollectedEnsembleData, 'surroundings'> & {
+  readonly pods: readonly Pick<CollectedPod, 'facts' | 'revision'>[];
+}): ChangeHistory {
   const evidence = surroundings.find(({ code }) => code === 'pods-outdated')?.evidence[0] ?? '';
   const [, name, updateRevision = null] =
     /^statefulset\/(\S+): updateRevision: (\S+)$/.exec(evidence) ?? [];

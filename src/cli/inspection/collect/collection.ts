@@ -18,8 +18,8 @@ import { reportedFindingsSchema } from './sidecar-findings.ts';
 import { sidecarStateSchema } from './sidecar-state.ts';
 
 /**
- * The format version of the folders that `diagnose --save` writes. The version increases only if
- * folders of earlier releases can no longer be read, so new fields must have defaults.
+ * The format version of the folders that `diagnose --save` writes. Every saved folder must stay
+ * readable, so a new field must be optional, have a default, or be filled in by `upgrade-folder.ts`.
  */
 export const SAVED_FOLDER_FORMAT_VERSION = 1;
 
@@ -114,7 +114,7 @@ const containerState = z.strictObject({
       message: printableTextSchema.optional(),
     })
     .nullable(),
-  /** Present if the container runs and has a `lastExit`. Earlier releases omit it. */
+  /** Present if the container runs and has a `lastExit`. */
   runs: z
     .strictObject({
       restarts: countSchema,
@@ -136,7 +136,7 @@ export const MAX_VOLUMES = 32;
 const podDetails = z.strictObject({
   containers: z.array(containerState),
   isTerminating: z.boolean(),
-  /** The time since the pod's creation. Earlier releases omit it. */
+  /** The time since the pod's creation. */
   ageMs: z.number().optional(),
   /** Present if the pod has a quorum-probe sidecar that the StatefulSet's template lacks. */
   admittedSidecar: z
@@ -196,6 +196,8 @@ const podDetails = z.strictObject({
     .optional(),
   /** How long the pod has been unready. Zero if it is ready. */
   unreadyMs: z.number(),
+  /** Present if the pod's events and conditions are unknown, so that an empty `events` proves nothing. */
+  areEventsUnread: z.literal(true).optional(),
   /** The relevant events and pod conditions, newest first. */
   events: z.array(z.strictObject({ reason: printableTextSchema, message: printableTextSchema })),
 });
@@ -232,13 +234,9 @@ const statusGap = z.strictObject({
   isClosedOnLoopback: z.literal(true).optional(),
 });
 
-const pod = z.strictObject({
+export const savedPodSchema = z.strictObject({
   facts,
-  /**
-   * The pod's container states and events. Null if the data was saved by an earlier release that
-   * did not collect them.
-   */
-  details: podDetails.nullable().default(null),
+  details: podDetails,
   log: logResultSchema.nullable().default(null),
   /** The log of the pod's separate data server. It is read only if that server fails, or is a replica that has not synced. */
   dataLog: logResultSchema.optional(),
@@ -271,7 +269,7 @@ const pod = z.strictObject({
  * All data that `diagnose` collected from one pod. The status of the server, the mesh proxy or the
  * quorum-probe sidecar is null if that component was not queried or did not respond.
  */
-export type CollectedPod = Omit<Immutable<z.infer<typeof pod>>, 'reads'> & {
+export type CollectedPod = Omit<Immutable<z.infer<typeof savedPodSchema>>, 'reads'> & {
   readonly reads: readonly [PodProcSnapshot, PodProcSnapshot];
 };
 
@@ -285,7 +283,6 @@ const resourceFinding = z.strictObject({
   evidence: printableLinesSchema,
   cause: printableTextSchema,
   remedy: printableTextSchema,
-  /** Earlier releases saved only the text. */
   steps: stepsSchema.optional(),
 });
 export type KubernetesResourceProblem = Immutable<z.infer<typeof resourceFinding>>;
@@ -335,7 +332,7 @@ const meshResources = z.strictObject({
       policies: resourceNames,
       pods: resourceNames,
       ports: z.array(z.number()),
-      /** False if an input that could not be read may allow the connections. Earlier releases omit it. */
+      /** False if an input that could not be read may allow the connections. */
       isCertain: z.boolean().optional(),
       /** True if only the pods that the current template creates are denied. */
       isAfterUpdate: z.boolean().optional(),
@@ -442,22 +439,27 @@ export const savedFormatVersionSchema = z.looseObject({ schemaVersion: z.int() }
  */
 const MAX_TOTAL_BYTES = 512 * 1024 * 1024;
 
-const pods = z
-  .array(pod)
-  .min(1)
-  .max(64)
-  .refine((all) => new Set(all.map((one) => one.facts.name)).size === all.length, {
-    error: 'pod names must be unique',
-  })
-  .refine(
-    (all) => {
-      const files = all.flatMap(({ reads }) =>
-        reads.flatMap((one) => (one.kind === 'read' ? Object.values(one.files) : [])),
-      );
-      return files.reduce((sum, { bytes }) => sum + bytes, 0) <= MAX_TOTAL_BYTES;
-    },
-    { error: `the saved /proc files contain more than ${MAX_TOTAL_BYTES} bytes` },
-  );
+/** Defines the list of pods, with the limits that apply to every folder. */
+export function defineSavedPods<
+  Pod extends Pick<z.infer<typeof savedPodSchema>, 'facts' | 'reads'>,
+>(pod: z.ZodType<Pod>) {
+  return z
+    .array(pod)
+    .min(1)
+    .max(64)
+    .refine((all) => new Set(all.map((one) => one.facts.name)).size === all.length, {
+      error: 'pod names must be unique',
+    })
+    .refine(
+      (all) => {
+        const files = all.flatMap(({ reads }) =>
+          reads.flatMap((one) => (one.kind === 'read' ? Object.values(one.files) : [])),
+        );
+        return files.reduce((sum, { bytes }) => sum + bytes, 0) <= MAX_TOTAL_BYTES;
+      },
+      { error: `the saved /proc files contain more than ${MAX_TOTAL_BYTES} bytes` },
+    );
+}
 
 /** The format of `collection.json`, the index file that `diagnose --save` writes. */
 export const savedEnsembleDataSchema = z.strictObject({
@@ -470,7 +472,7 @@ export const savedEnsembleDataSchema = z.strictObject({
   profile: system,
   size,
   /** The members in ordinal order, including members whose pod is missing. */
-  pods,
+  pods: defineSavedPods(savedPodSchema),
   /** True if the StatefulSet creates its pods without waiting for the earlier ones. */
   isParallel: z.boolean().default(false),
   /** The command that the StatefulSet needs so that a deleted pod gets the newest template. */
@@ -490,7 +492,7 @@ export const savedEnsembleDataSchema = z.strictObject({
       statefulSet: printableTextSchema,
       /** False if neither the policies nor the policy's binding could be read. */
       isFound: z.boolean(),
-      /** The name can have a prefix or a suffix from kustomize. Earlier releases omit it. */
+      /** The name can have a prefix or a suffix from kustomize. */
       name: printableTextSchema.optional(),
     })
     .optional(),
@@ -501,10 +503,10 @@ export const savedEnsembleDataSchema = z.strictObject({
    */
   gaps: printableLinesSchema,
 });
-export type SavedEnsembleData = z.infer<typeof savedEnsembleDataSchema>;
+export type SavedEnsembleData = Immutable<z.infer<typeof savedEnsembleDataSchema>>;
 
 /** All data about one ensemble, collected from a cluster or loaded from a saved folder. */
-export type CollectedEnsembleData = Immutable<Omit<SavedEnsembleData, 'schemaVersion' | 'pods'>> & {
+export type CollectedEnsembleData = Omit<SavedEnsembleData, 'schemaVersion' | 'pods'> & {
   readonly pods: readonly CollectedPod[];
   /**
    * One error message for each problem that makes the data unreliable, such as a missing or

@@ -188,7 +188,10 @@ export function detectProfileFromListeners(
  * `--profile` and `--ports` take precedence over detected values. Throws a UsageError if the system
  * is unknown.
  */
-export function resolveProfile(detected: DetectedProfile, overrides: DetectionOverrides): Profile {
+export function resolveProfile(
+  detected: DetectedProfile,
+  overrides: Pick<DetectionOverrides, 'profile' | 'ports'>,
+): Profile {
   if (overrides.profile === null && detected.kind === 'unknown') {
     throw new UsageError(
       `cannot detect which system the pods run: ${detected.reason}; set --profile`,

@@ -3,6 +3,7 @@ import { mkdir, readdir, realpath, writeFile } from 'node:fs/promises';
 import { dirname, join, sep } from 'node:path';
 import { parseBoundedJson } from '../../../collectors/bounded.ts';
 import { quote, UsageError } from '../../../config/usage-error.ts';
+import type { Profile } from '../../../model/profile.ts';
 import { getErrorCode, getErrorMessage } from '../../../util/pure/errors.ts';
 import { readBytes } from '../../../util/regular-file.ts';
 import { sanitizeLine } from '../../../util/terminal.ts';
@@ -13,12 +14,11 @@ import {
   PROC_FILES,
   type ProcFile,
   SAVED_FOLDER_FORMAT_VERSION,
-  type SavedEnsembleData,
   type SavedFileChecksum,
   type SavedProcSnapshot,
-  savedEnsembleDataSchema,
   savedFormatVersionSchema,
 } from './collection.ts';
+import { type AnyFolder, anyFolderSchema, upgradeFolder } from './upgrade-folder.ts';
 
 const INDEX_FILE_NAME = 'collection.json';
 const MAX_INDEX_BYTES = 8 * 1024 * 1024;
@@ -97,10 +97,14 @@ function computeChecksum(bytes: Buffer): SavedFileChecksum {
 /**
  * Loads the data that `diagnose --save` wrote to a folder. Rejects with a UsageError if
  * `collection.json` is unusable. If a saved /proc file is missing, truncated or modified, the
- * result lists the error in `damage` and marks that socket snapshot as failed.
+ * result lists the error in `damage` and marks that socket snapshot as failed. `profile`
+ * replaces the one that the folder names.
  */
-export async function loadCollectedData(folder: string): Promise<CollectedEnsembleData> {
-  const saved = await readIndex(folder);
+export async function loadCollectedData(
+  folder: string,
+  profile: Profile | null = null,
+): Promise<CollectedEnsembleData> {
+  const saved = upgradeFolder(await readIndex(folder), profile);
   const damage: string[] = [];
   const loadRead = async (
     pod: string,
@@ -133,7 +137,7 @@ export async function loadCollectedData(folder: string): Promise<CollectedEnsemb
   return { ...saved, pods, gaps: [...advice, ...saved.gaps], damage: damage.slice(0, 64) };
 }
 
-async function readIndex(folder: string): Promise<SavedEnsembleData> {
+async function readIndex(folder: string): Promise<AnyFolder> {
   const text = await readInsideFolder(folder, INDEX_FILE_NAME, MAX_INDEX_BYTES).catch(
     (error: unknown) => {
       throw new UsageError(
@@ -155,7 +159,7 @@ async function readIndex(folder: string): Promise<SavedEnsembleData> {
       `--from: ${quote(folder)} was saved by another release: its schemaVersion is ${version}, and this release reads ${SAVED_FOLDER_FORMAT_VERSION}; use the release that saved it`,
     );
   }
-  const { data, error } = savedEnsembleDataSchema.safeParse(json.value);
+  const { data, error } = anyFolderSchema.safeParse(json.value);
   if (data !== undefined) return data;
   const [issue] = error.issues;
   const path = sanitizeLine((issue?.path ?? []).join('.'));

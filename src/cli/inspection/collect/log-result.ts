@@ -8,7 +8,7 @@ import { LOGGED_MEMBERSHIP_STATES } from '../../logs/scanner.ts';
  * `signature` holds a copy of the error's definition, because a later release may change that
  * definition. `unrecognized` holds the last error that no signature explains, and its root exception.
  * `notable` holds the most notable warning if there is no such error.
- * `tail` holds the last meaningful lines, and is missing in the folders of earlier releases.
+ * `tail` holds the last meaningful lines.
  */
 export const logResultSchema = z.strictObject({
   state: z.enum(LOGGED_MEMBERSHIP_STATES),

@@ -250,28 +250,6 @@ function measureMs(start: string | null | undefined, endMs: number): number | nu
   return startMs > 0 && !Number.isNaN(endMs) ? endMs - startMs : null;
 }
 
-/**
- * Reconstructs the container states for data from an earlier release of `diagnose --save`, which
- * stored only strings such as `server: CrashLoopBackOff`.
- */
-export function convertLegacyPodStatus({ troubles }: PodStatusSummary): PodFailureDetails {
-  const containers = troubles.map((entry): ContainerState => {
-    const [name = '', reason = ''] = entry.split(': ');
-    const role = isKnownSidecar(name) ? 'sidecar' : 'server';
-    return {
-      name,
-      role,
-      isRunning: false,
-      isReady: false,
-      reason,
-      message: '',
-      lastExit: null,
-      memoryLimit: null,
-    };
-  });
-  return { ...EMPTY_POD_DETAILS, containers };
-}
-
 /** Extracts the parts of a pod's status that a diagnosis shows and saves. */
 export function summarizePodStatus({
   metadata: { name },

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { isChange } from '../../../../src/cli/inspection/analyze/change-ranking.ts';
 import type { CollectedPod } from '../../../../src/cli/inspection/collect/collection.ts';
+import { EMPTY_POD_DETAILS } from '../../../../src/cli/inspection/collect/pod-details.ts';
 import { formatDiagnosis } from '../../../../src/commands/diagnose/format.ts';
 import type { ServerStatus } from '../../../../src/model/server-status.ts';
 import { formatFindingRemedy } from '../../../../src/problems/finding-remedies.ts';
@@ -221,7 +222,7 @@ for (const [situation, problem, knownVoters, isAlone] of [
     const { causes } = await diagnoseSaved(t, 'two-masters', (pod) =>
       pod.facts.name === 'db-2'
         ? edit(pod)
-        : { ...pod, server: null, details: null, reads: [stopped, stopped] },
+        : { ...pod, server: null, details: EMPTY_POD_DETAILS, reads: [stopped, stopped] },
     );
     assert.equal(causes[0]?.code === 'accepts-writes-alone', isAlone);
     if (isAlone) assert.match(causes[0]?.remedy ?? '', /back up.*Continue only after the backup/);

@@ -132,7 +132,7 @@ function compareReadings(serving: readonly EvaluatedMember[], memberCount: numbe
   const last = listOffsets(serving, ({ server }) => server && readDataReading(server));
   if (JSON.stringify(first) === JSON.stringify(last))
     return { divergence, certainty: 'confirmed' } as const;
-  // Earlier releases saved only the first reading.
+  // The last reading is missing if the later status requests have failed.
   const isOnlyReading = last.length === 0;
   return isOnlyReading && first.some(({ offset }) => Math.abs(offset) > MAX_READING_ERROR)
     ? ({ divergence, certainty: 'suspected' } as const)

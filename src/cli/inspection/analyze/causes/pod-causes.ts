@@ -113,9 +113,9 @@ function explainPendingPod({
   phase,
   node,
   details,
-  hasDetails,
 }: EvaluatedMember): MemberFailureExplanation | null {
-  if (phase !== 'Pending' || node !== null || !hasDetails || details.events.length > 0) return null;
+  if (phase !== 'Pending' || node !== null || details.areEventsUnread || details.events.length > 0)
+    return null;
   const { scheduler } = details;
   const subject = scheduler === undefined ? 'its scheduler' : `the scheduler ${scheduler}`;
   return {

@@ -4,12 +4,7 @@ import {
 } from '../../../../report/findings/peer-sidecars.ts';
 import { joinWithAnd } from '../../../../util/pure/lists.ts';
 import { readProblemSteps } from '../../../problems/problem-steps.ts';
-import {
-  type AnalysisContext,
-  createDiagnosedProblem,
-  type EvaluatedMember,
-  isInQuorum,
-} from '../evaluate-member.ts';
+import { type AnalysisContext, createDiagnosedProblem, isInQuorum } from '../evaluate-member.ts';
 import type { DiagnosedProblem } from '../schema.ts';
 
 /**
@@ -18,13 +13,9 @@ import type { DiagnosedProblem } from '../schema.ts';
  */
 export function findUnreachableSidecars({ profile, members }: AnalysisContext): DiagnosedProblem[] {
   const running = members.filter((member) => member.probe !== null && isInQuorum(member) === true);
-  const reporting = running.filter(({ probe }) => probe?.peerSidecars === 'unreachable');
-  const isConfirmed = reporting.length > 1;
-  const affected = isConfirmed
-    ? reporting
-    : running.filter((member) => lacksPeerReportInMesh(member, running));
+  const affected = running.filter(({ probe }) => probe?.peerSidecars === 'unreachable');
   const [first] = affected;
-  if (first === undefined || (!isConfirmed && affected.length < 2)) return [];
+  if (first === undefined || affected.length < 2) return [];
   const names = affected.map(({ name }) => name);
   const sidecars = `quorum-probe sidecars of ${joinWithAnd(names)}`;
   const code = 'peer-sidecars-unreachable';
@@ -32,30 +23,13 @@ export function findUnreachableSidecars({ profile, members }: AnalysisContext): 
   return [
     createDiagnosedProblem({
       code,
-      certainty: isConfirmed ? 'confirmed' : 'suspected',
+      certainty: 'confirmed',
       members: names,
       headline: `the ${sidecars} get no reports from their peers`,
-      summary: isConfirmed
-        ? `The ${sidecars} cannot reach any other sidecar, although the quorum works. ${UNREACHABLE_SIDECARS_IMPACT}`
-        : `The ${sidecars} have no reports from their peers. If they run with --ask peers, their port is probably blocked.`,
+      summary: `The ${sidecars} cannot reach any other sidecar, although the quorum works. ${UNREACHABLE_SIDECARS_IMPACT}`,
       evidence: names.map((name) => `${name}: the sidecar has no report from a running sidecar`),
       cause: explanation.cause,
       steps: readProblemSteps({ code, ...explanation }, profile.advice),
     }),
   ];
-}
-
-/**
- * Sidecars of earlier releases do not report the results of their requests. Such a sidecar would
- * know that a peer is reachable if the peer's sidecar had answered.
- */
-function lacksPeerReportInMesh(
-  { probe }: EvaluatedMember,
-  running: readonly EvaluatedMember[],
-): boolean {
-  if (probe?.mesh !== 'istio-sidecar' || probe.peerSidecars !== undefined) return false;
-  const addresses = new Set(running.flatMap((member) => member.addresses));
-  return probe.peers.entries.some(
-    (peer) => peer.reach === 'unknown' && peer.addresses.some((address) => addresses.has(address)),
-  );
 }

@@ -1,7 +1,6 @@
 /** Finds members that store their data in the same folder. */
 
 import type { Profile } from '../../../../model/profile.ts';
-import { changesData } from '../../../../report/text-remedies.ts';
 import { groupBy } from '../../../../util/pure/collections.ts';
 import { joinWithAnd } from '../../../../util/pure/lists.ts';
 import { listCauseSteps } from '../../../problems/cause-remedies.ts';
@@ -12,16 +11,13 @@ import type { DiagnosedProblem } from '../schema.ts';
 /** Members may share a volume on purpose, for example for backups, so its path must suggest data. */
 const DATA_PATH = /data|repositor|^\/(?:var\/lib|bitnami)\//i;
 
-/**
- * Returns true if the remedy writes or moves a member's data. The signature comes from the profile,
- * because the copy in a folder that an earlier release saved lacks the field.
- */
+/** Returns true if the remedy writes or moves a member's data. */
 export function advisesChangingData(
   { code }: Pick<DiagnosedProblem, 'code'>,
   { logs }: Pick<Profile, 'logs'>,
 ): boolean {
   const signatures = logs?.signatures.filter((signature) => signature.code === code) ?? [];
-  return hasTrait(code, 'changes-files') || signatures.some(changesData);
+  return hasTrait(code, 'changes-files') || signatures.some((one) => one.changesData);
 }
 
 /** Reports a volume that several members write to, if one of them fails. */

@@ -1,0 +1,90 @@
+/**
+ * Converts a profile file of any release to the one form that the rest of the program reads.
+ * `upgradeProfileSyntax` runs before the validation, and `upgradeProfile` after it.
+ */
+import type { LogSignature } from '../model/log-schema.ts';
+import type { Profile, ProfileFile, StatusQuery } from '../model/profile.ts';
+import { SRVR_PROTOCOL } from '../model/status-query-schema.ts';
+import { VOLUME_REPAIR_HINT } from '../problems/steps.ts';
+import type { RefusalCode } from '../problems/write-effects.ts';
+import { canShowStopRisk } from '../profiles/system.ts';
+import { isRecord } from './config-file.ts';
+
+/** Fills in the keys that other keys imply. */
+export function upgradeProfile(file: ProfileFile): Profile {
+  const { advice, logs } = file;
+  const status = upgradeStatus(file);
+  const impliedCheck = canShowStopRisk(status) ? 'status' : 'vote';
+  return {
+    ...file,
+    dataCheck: file.dataCheck ?? (advice.rolloutWithClientData ? 'none' : impliedCheck),
+    ...(status && { status }),
+    ...(logs && { logs: { ...logs, signatures: logs.signatures.map(upgradeSignature) } }),
+  };
+}
+
+/** A profile without `status` can name a status command in `ownWord`. */
+function upgradeStatus({ status, ownWord, ports }: ProfileFile): StatusQuery | undefined {
+  if (status?.protocol === 'http') return { ...status, rules: status.rules.map(upgradeRefusal) };
+  const client = ports.find(({ links }) => links.kind === 'clients');
+  if (status !== undefined || ownWord === null || client === undefined) return status;
+  return { protocol: SRVR_PROTOCOL, port: client.role };
+}
+
+interface RefusalFields {
+  readonly refusal?: RefusalCode | undefined;
+  readonly blocksWrites?: boolean | undefined;
+}
+
+/** Replaces `blocksWrites` in a profile's rule or a saved status with the `refusal` that it stands for. */
+export function upgradeRefusal<Fields extends RefusalFields>({ blocksWrites, ...fields }: Fields) {
+  return { ...fields, ...(blocksWrites && { refusal: fields.refusal ?? 'writes-refused' }) };
+}
+
+/** Before signatures had `changesData`, a remedy that changes data contained the hint for volumes. */
+export function upgradeSignature(signature: LogSignature): LogSignature {
+  const isImplied =
+    signature.changesData === undefined && signature.remedy.includes(VOLUME_REPAIR_HINT.text);
+  return isImplied ? { ...signature, changesData: true } : signature;
+}
+
+/**
+ * Maps the legacy names of the all-to-all topologies to the `bothWays` field. `bothWays` is true if
+ * each member opens its own connection to every other member.
+ */
+const BOTH_WAYS_BY_LEGACY_TOPOLOGY = new Map([
+  ['mesh', false],
+  ['mesh-both-ways', true],
+]);
+
+/**
+ * Converts a profile file from the legacy format to the current one. In the legacy format, a port's
+ * topology (`links`) was a string instead of an object, and the all-to-all topology was called
+ * `mesh`. Any other input is returned unchanged.
+ */
+export function upgradeProfileSyntax(profile: unknown): unknown {
+  if (!isRecord(profile)) return profile;
+  const { ports, quorum } = profile;
+  const isOld =
+    Array.isArray(ports) &&
+    ports.some((port) => isRecord(port) && typeof port['links'] === 'string');
+  return {
+    // Legacy profiles could not name the server's status command (`ownWord`). Default to `srvr` for
+    // leader-follower (`hub`) profiles, because the only such system at the time supported `srvr`.
+    ...(isOld && isRecord(quorum) && quorum['kind'] === 'hub' ? { ownWord: 'srvr' } : {}),
+    ...profile,
+    ...(Array.isArray(ports) ? { ports: ports.map(upgradeLegacyPort) } : {}),
+    ...(isRecord(quorum) && quorum['kind'] === 'mesh'
+      ? { quorum: { ...quorum, kind: 'pairwise' } }
+      : {}),
+  };
+}
+
+function upgradeLegacyPort(port: unknown): unknown {
+  if (!isRecord(port) || typeof port['links'] !== 'string') return port;
+  const { perPair = null, ...rest } = port;
+  const kind = port['links'];
+  const bothWays = BOTH_WAYS_BY_LEGACY_TOPOLOGY.get(kind);
+  const shape = bothWays === undefined ? { kind } : { kind: 'pairwise', bothWays };
+  return { ...rest, links: perPair === null ? shape : { ...shape, perPair } };
+}
