@@ -22,7 +22,6 @@ import {
   REPLICATION_ROLES,
   SCHEMA_VERSION,
   SERVER_FAULTS,
-  type ServerFault,
   SHUTDOWN_REQUEST_STATES,
   VOTE_EVIDENCE,
   VOTER_STATES,
@@ -139,7 +138,7 @@ function readSharedQuorumValues(
     writeFaults: writeFaults.isWhole ? writeFaults.entries : null,
     writesBlockedBy: readEnum(getField(report, 'quorum', 'writesBlockedBy'), OUTAGE_REASONS),
     dataReading: position === null || entries === null ? null : { position, entries },
-    fault: readFault(report),
+    fault: readEnum(getField(report, 'quorum', 'fault'), SERVER_FAULTS),
     atRisk: getField(report, 'quorum', 'atRisk') === true ? true : null,
     meshPaths: readMeshPaths(getField(report, 'quorum', 'meshPaths'), schema),
     leads: getField(report, 'quorum', 'leads') === true ? true : null,
@@ -156,18 +155,6 @@ function readSharedQuorumValues(
     weights: weights.isWhole ? weights.entries : null,
     serverMembers: readServerMembers(getField(report, 'quorum', 'serverMembers'), schema),
   };
-}
-
-/**
- * Reads the server fault, such as `hung`, from a peer's report. Older quorum-probe releases do not
- * report faults, so the fault is then inferred from the peer's readiness state.
- */
-function readFault(report: unknown): ServerFault | null {
-  const awaitsServer = getField(report, 'readiness', 'state') === 'awaiting-server';
-  return (
-    readEnum(getField(report, 'quorum', 'fault'), SERVER_FAULTS) ??
-    (awaitsServer ? 'not-serving' : null)
-  );
 }
 
 function hasKnownField({ role, inQuorum, ready, verdict, links, peers }: MemberReport): boolean {

@@ -46,7 +46,6 @@ export async function queryPeer(
   { timeoutMs, maxBytes }: typeof PEER_REQUEST_LIMITS,
   client: HttpClientConfig | undefined,
 ): Promise<PeerResponse> {
-  // Older releases ignore the parameter and send the full report.
   const path = '/api/v1/report?view=peer';
   return toPeerResponse(
     await sendHttpGetWithLimits({ host, name, port, path, client, timeoutMs, maxBytes }),

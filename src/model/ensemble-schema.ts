@@ -1,5 +1,4 @@
 import * as z from 'zod';
-import { ADDED_LATER } from './added-fields.ts';
 import { PEER_RESPONSE_KINDS } from './evidence.ts';
 import {
   HEALTH_VERDICTS,
@@ -74,9 +73,7 @@ export const ensembleReportSchema = z
             "Present if only connections show that this voter works, although other voters' sidecars report.",
           ),
       }),
-    )
-      .meta(ADDED_LATER)
-      .describe('The state of each voter that is known by name.'),
+    ).describe('The state of each voter that is known by name.'),
     troubles: list(problem).describe(
       "The cluster's problems, including members whose state is unknown, with the most severe first. A long list is truncated.",
     ),
@@ -103,9 +100,7 @@ const member = z.strictObject({
   rttMs: ms
     .nullable()
     .describe("The round-trip time of the request to the member's sidecar, in milliseconds."),
-  syncing: flag
-    .meta(ADDED_LATER)
-    .describe('Whether the member or its leader reports that it is still syncing.'),
+  syncing: flag.describe('Whether the member or its leader reports that it is still syncing.'),
   report: z
     .strictObject({
       schema: oneOf(['same', 'other']).describe(
@@ -121,13 +116,9 @@ const member = z.strictObject({
         'The number of voters connected to the member, including the member itself; null if unknown.',
       ),
       size: nullableCount.describe("The number of voters in the member's own configuration."),
-      voters: list(text)
-        .nullable()
-        .meta(ADDED_LATER)
-        .describe("The member's own voter list; null if unknown."),
+      voters: list(text).nullable().describe("The member's own voter list; null if unknown."),
       fault: oneOf(SERVER_FAULTS)
         .nullable()
-        .meta(ADDED_LATER)
         .describe("Why the member's server does not work; null if no fault is reported."),
     })
     .nullable()

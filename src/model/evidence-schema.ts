@@ -264,10 +264,7 @@ export const memberReportSchema = z.strictObject({
   quorum: z.strictObject({ size: countSchema.nullable(), votes: countSchema.nullable() }),
   /** Why the peer's server does not work, such as `hung`. Absent if the peer reports no fault. */
   fault: z.enum(SERVER_FAULTS).optional(),
-  /**
-   * The voting members according to the peer's configuration. Earlier quorum-probe releases do not
-   * report them.
-   */
+  /** The voting members according to the peer's configuration. Absent if they are unknown. */
   voters: z.array(printableTextSchema).optional(),
   /** Those of `voters` that work and have not announced a stop. */
   availableVoters: z.array(printableTextSchema).optional(),
@@ -295,7 +292,7 @@ export const memberReportSchema = z.strictObject({
   primary: z.literal(true).optional(),
   /** The group whose writes the peer's data server accepts. */
   primaryOf: printableTextSchema.optional(),
-  /** Present if the peer's voters are those of its running server. Earlier releases do not report it. */
+  /** Present if the peer's voters are those of its running server. */
   votersStated: z.literal(true).optional(),
   /** The state of a data server in the peer's pod that replicates outside the quorum. */
   dataServer: z.strictObject({ role: z.enum(REPLICATION_ROLES), isSynced: z.boolean() }).optional(),
@@ -303,23 +300,23 @@ export const memberReportSchema = z.strictObject({
   watchedPrimaries: z.array(watchedPrimarySchema).optional(),
   /** The peer's faults that make writes fail if all members have them. */
   writeFaults: z.array(z.enum(OUTAGE_REASONS)).optional(),
-  /** Why the peer knows that writes fail despite a quorum. Earlier releases do not send it to their peers. */
+  /** Why the peer knows that writes fail despite a quorum. */
   writesBlockedBy: z.enum(OUTAGE_REASONS).optional(),
   /** The member list of the peer's server. Present if it leads, and only a leader reports the list. */
   serverMembers: z
     .array(z.strictObject({ hosts: z.array(printableTextSchema), voter: z.boolean() }))
     .optional(),
-  /** Whether the peer reaches the other sidecars. Earlier releases do not report it. */
+  /** Whether the peer reaches the other sidecars. */
   peerSidecars: z.enum(PEER_SIDECARS_STATES).optional(),
   /** Whether the peer's data differs from that of another member. Absent if it could not compare. */
   dataDiverged: z.boolean().optional(),
   /** Whether the peer's server finds that its data differs from the leader's. Absent if it does not say. */
   digestMismatch: z.boolean().optional(),
-  /** Why `digestMismatch` is absent. Earlier releases do not report it. */
+  /** Why `digestMismatch` is absent. */
   digestGap: z.enum(DIGEST_GAPS).optional(),
   /** Absent unless the members send heartbeats to an elected coordinator. */
   coordinatorHeartbeats: z.enum(COORDINATOR_HEARTBEATS).optional(),
-  /** How the peer shows that it works. Earlier releases do not report it. */
+  /** How the peer shows that it works. */
   evidence: z.enum(VOTE_EVIDENCE).optional(),
   /** The number of entries that the peer's server held at a recent transaction. */
   dataReading: z.strictObject({ position: printableTextSchema, entries: countSchema }).optional(),
@@ -336,10 +333,7 @@ export const memberReportSchema = z.strictObject({
     z.strictObject({
       name: printableTextSchema,
       addresses: z.array(printableTextSchema).max(64),
-      /**
-       * Whether the reporting member can reach this peer. Null in reports of earlier quorum-probe
-       * releases.
-       */
+      /** Whether the reporting member can reach this peer. Null if its report does not say. */
       reach: z.enum(PEER_REACHABILITY_STATES).nullable().default(null),
       status: z.enum(PEER_STATUSES).optional(),
     }),

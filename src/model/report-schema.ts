@@ -2,7 +2,6 @@ import * as z from 'zod';
 import { FINDING_CODES } from '../problems/findings.ts';
 import { OUTAGE_REASONS } from '../problems/outage-reasons.ts';
 import { SEVERITIES } from '../problems/severity.ts';
-import { ADDED_LATER, convertToJsonSchema } from './added-fields.ts';
 import { ensembleReportSchema } from './ensemble-schema.ts';
 import { PEER_RESPONSE_KINDS } from './evidence.ts';
 import { LINK_STATES, MESH_INBOUND_MODES, MESH_KINDS } from './link.ts';
@@ -687,7 +686,6 @@ export const reportSchema = z
     interfaces: list(networkInterface),
     node: nodeLoad
       .nullable()
-      .meta(ADDED_LATER)
       .describe(
         "The load and memory of the pod's Kubernetes node; null if unknown, for example if the report was made from saved data.",
       ),
@@ -739,5 +737,5 @@ export function toPublishedJsonSchema(type: z.ZodType): unknown {
       ...(values === undefined ? {} : { examples: values }),
     };
   };
-  return JSON.parse(JSON.stringify(convertToJsonSchema(type), open));
+  return JSON.parse(JSON.stringify(z.toJSONSchema(type), open));
 }

@@ -99,16 +99,12 @@ export type Immutable<Value> =
     ? ReadonlyMap<Key, Immutable<Item>>
     : { readonly [Key in keyof Value]: Immutable<Value[Key]> };
 
-/**
- * Why the hold lets a server stop although the stop is not known to be safe. Only the sidecars of
- * earlier releases answer `all-stopping`.
- */
+/** Why the hold lets a server stop although the stop is not known to be safe. */
 export type StopRelease =
   | 'not-running'
   | 'no-vote'
   | 'not-in-cluster'
   | 'indispensable'
-  | 'all-stopping'
   | 'no-quorum'
   | 'unconfirmed'
   | 'unknown';

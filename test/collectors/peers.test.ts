@@ -71,7 +71,6 @@ test('the fields selected for peers give the same result as the full report', ()
     createLookingReport(),
     createBlankReport(),
     { ...leader, quorum: { ...leader.quorum, fault: 'hung' } },
-    { ...leader, readiness: { ...leader.readiness, state: 'awaiting-server' } },
     { ...leader, stopping: { state: 'held', since: leader.at, reason: 'a voter is down' } },
   ];
   for (const report of reports) {

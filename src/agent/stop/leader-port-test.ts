@@ -15,7 +15,7 @@ import {
 /** A leader's request outlasts the call of `/stop-allowed`, so that a late result serves the next call. */
 const REQUEST_MS = 2 * SETTLE_MS;
 const POLL_INTERVAL_MS = 500;
-/** A request and its result each wait for one poll of the peers. `rollout` of 0.6.0 waits five seconds for the answer. */
+/** A request and its result each wait for one poll of the peers. `rollout` waits ten seconds for the answer. */
 const MAX_WAIT_MS = 4_000;
 /** A single test can fail because the leader has just stopped. */
 const MIN_FAILURES = 3;

@@ -206,7 +206,7 @@ function readVoteEvidence(
   name: string,
 ): MemberEvidence['voteEvidence'] {
   const report = reports.get(name);
-  // The sidecars of earlier releases do not say what their report rests on.
+  // A report that does not say what it rests on counts only as much as the sockets.
   if (report !== undefined) return report.evidence ?? 'sockets';
   const kind = peers?.answer.answers.get(name)?.kind;
   const history = peers?.answer.history.get(name);

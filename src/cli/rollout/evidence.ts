@@ -149,7 +149,7 @@ function readVoteEvidence(
   isAsked: boolean,
 ): MemberEvidence['voteEvidence'] {
   if (server?.isVoteSuspended) return 'none';
-  // The sidecars of earlier releases do not say what their report rests on.
+  // A report that does not say what it rests on counts only as much as the sockets.
   const bySidecar = server?.state === 'serving' ? 'server' : (probe?.evidence ?? 'sockets');
   const vote = report === null ? probe && bySidecar : report.quorum.evidence;
   if (!vote || vote === 'none') return 'none';

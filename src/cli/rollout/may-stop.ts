@@ -87,10 +87,7 @@ export async function checkIfPodMayStop(
  * template may be the remedy and it stops at the first pod that does not rejoin. A drain does neither.
  */
 function findDoubt({ rejoinRisks, pods }: RolloutState, options: RolloutOptions): string | null {
-  // Earlier releases offered `quorum-at-risk` for each of these causes.
-  const found = isAccepted(options, 'quorum-at-risk')
-    ? undefined
-    : rejoinRisks.find(({ risk, isCertain }) => isCertain && !isAccepted(options, risk));
+  const found = rejoinRisks.find(({ risk, isCertain }) => isCertain && !isAccepted(options, risk));
   if (found !== undefined) {
     const { cause, risk } = found;
     return `a restarted member may not rejoin, because ${cause.headline}. ${joinStepsWithCommands(cause.steps)} To continue anyway, ${offerRisks(risk)}.`;

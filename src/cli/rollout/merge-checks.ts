@@ -2,7 +2,7 @@
 
 import { blocksStop, isAboutData, type StopCheck, toCheckResult } from '../../model/stop-checks.ts';
 import { isAccepted, type RiskAcceptance } from './risks.ts';
-import { type SidecarAnswer, WHOLE_ANSWER } from './sidecar-veto.ts';
+import type { SidecarAnswer } from './sidecar-veto.ts';
 import type { RolloutPod } from './state.ts';
 
 interface MergedChecks {
@@ -34,7 +34,6 @@ interface Objection {
 const EXCEPTIONS: readonly ((objection: Objection) => boolean)[] = [
   isRiskAccepted,
   isCountUnreliable,
-  mayConcernAcceptedRisk,
   isDataKnownBetter,
   isStatusNotNeeded,
   awaitsFailedServer,
@@ -46,15 +45,8 @@ function isRiskAccepted({ check, acceptance }: Objection): boolean {
 
 /** A sidecar misses the reports of unlike peers, and the members of a split brain count different voters. */
 function isCountUnreliable({ check, answer, acceptance }: Objection): boolean {
-  const isCount = COUNTS.includes(check.name) || isHoldWithoutChecks(check);
-  return isCount && (!answer.arePeersAlike || isAccepted(acceptance, 'split-brain'));
-}
-
-/** A sidecar of an earlier release does not say whether it objects to an accepted risk. */
-function mayConcernAcceptedRisk({ check, own, acceptance }: Objection): boolean {
   return (
-    isHoldWithoutChecks(check) &&
-    own.some((one) => blocksStop(one) && isAccepted(acceptance, one.risk))
+    COUNTS.includes(check.name) && (!answer.arePeersAlike || isAccepted(acceptance, 'split-brain'))
   );
 }
 
@@ -77,19 +69,8 @@ function awaitsFailedServer({ check, pod }: Objection): boolean {
   return check.risk === 'status-unreadable' && pod.serving === false;
 }
 
-function isHoldWithoutChecks({ name, kind }: StopCheck<string>): boolean {
-  return name === WHOLE_ANSWER && kind === 'failed';
-}
-
 function hasPassed(checks: readonly StopCheck<string>[], name: string): boolean {
   return checks.some((check) => check.name === name && check.kind === 'passed');
-}
-
-/** An ignored count would otherwise read like a lost quorum. */
-function explainIgnoredHold(check: StopCheck<string>): StopCheck<string> {
-  const reason =
-    "the sidecar's objection was ignored, because its release can neither tell an accepted risk from others nor count members whose sidecars are being replaced";
-  return isHoldWithoutChecks(check) ? { ...check, reason } : check;
 }
 
 export function mergeChecks(
@@ -110,8 +91,6 @@ export function mergeChecks(
   );
   return {
     objections: checks.filter((check) => blocksStop(check) && !isExcepted(check)),
-    unchecked: [...unknown, ...theirs.map(explainIgnoredHold)].filter(
-      ({ risk }) => !isAccepted(acceptance, risk),
-    ),
+    unchecked: [...unknown, ...theirs].filter(({ risk }) => !isAccepted(acceptance, risk)),
   };
 }

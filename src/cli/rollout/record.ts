@@ -38,7 +38,7 @@ export function readRolloutRecord(set: StatefulSetObject | null): RolloutRecord 
  * the pods itself. This annotation of the StatefulSet lists the UIDs of the pods to replace instead.
  */
 export const RESTART_ANNOTATION = 'quorum-probe/restart';
-/** The time has an annotation of its own, so that 0.5.0 and later releases can read each other's lists. */
+/** Holds the time at which the restart in `RESTART_ANNOTATION` began. */
 export const RESTART_TIME_ANNOTATION = 'quorum-probe/restart-started';
 export const RESTART_REMOVAL = { [RESTART_ANNOTATION]: null, [RESTART_TIME_ANNOTATION]: null };
 

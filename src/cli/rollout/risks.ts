@@ -14,19 +14,9 @@ const COSTS: Readonly<Partial<Record<RolloutRisk, string>>> = {
   'sidecar-objects': 'cost the quorum, because it skips all checks of the sidecars',
 };
 
-/** Earlier releases offered `quorum-at-risk` for these refusals, so stored commands rely on that code. */
-const PARTS_OF_QUORUM_AT_RISK: readonly RolloutRisk[] = [
-  'rejoin-at-risk',
-  'policy-blocks-tunnel',
-  'policy-denies-peers',
-];
-
 /** A check or a refusal without a risk cannot be overridden. */
 export function isAccepted({ acceptedRisks }: RiskAcceptance, risk: RolloutRisk | null): boolean {
-  if (risk === null) return false;
-  const isImplied =
-    PARTS_OF_QUORUM_AT_RISK.includes(risk) && acceptedRisks.includes('quorum-at-risk');
-  return isImplied || acceptedRisks.includes(risk);
+  return risk !== null && acceptedRisks.includes(risk);
 }
 
 /** Returns a phrase that starts with a verb, and that belongs at the end of a message. */

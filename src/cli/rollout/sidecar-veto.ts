@@ -12,7 +12,7 @@ import { withPortForward } from '../inspection/collect/query-pod.ts';
 import { sendWithTlsFallback } from '../inspection/collect/query-sidecar.ts';
 import type { EnsembleInspectionResult } from '../inspection/inspect.ts';
 import { isForbiddenReason, type Kubectl } from '../kubernetes/kubectl.ts';
-import type { PodObject } from '../kubernetes/objects.ts';
+import { type PodObject, tryParseJson } from '../kubernetes/objects.ts';
 import { summarizeContainer } from '../kubernetes/pods.ts';
 
 export interface SidecarAnswer {
@@ -30,7 +30,7 @@ export interface SidecarAnswer {
 }
 
 /** The name of the one check that stands for an answer without a list of checks, or for no answer. */
-export const WHOLE_ANSWER = 'sidecar';
+const WHOLE_ANSWER = 'sidecar';
 
 /**
  * The request has no `wait` parameter, so it announces nothing. In ambient mode, a leader waits up to
@@ -120,7 +120,6 @@ const text = z.string().transform((value) => sanitizeLine(value));
 /** A value that this release does not know must not count as a pass. */
 const answerSchema = z.looseObject({
   result: z.string(),
-  safe: z.boolean().catch(false),
   reason: text,
   checks: z
     .array(
@@ -135,28 +134,16 @@ const answerSchema = z.looseObject({
   notCovered: z.array(z.string()).catch([]),
 });
 
-/** The first releases answer with a line of text, and later ones with JSON that lists no checks. */
 export function parseSidecarChecks(body: string): StopCheck<string>[] {
-  const answer = answerSchema.safeParse(decodeAnswer(body)).data;
-  if (answer === undefined) return [describeMissingAnswer('its answer is not understood', true)];
-  const { result, safe, reason, checks, notCovered } = answer;
-  if (checks.length === 0) {
-    const allowed = safe ? 'passed' : 'not-covered';
-    return [
-      { name: WHOLE_ANSWER, kind: result === 'allowed' ? allowed : 'failed', reason, risk: null },
-    ];
-  }
+  const answer = answerSchema.safeParse(tryParseJson(body)).data;
+  // A sidecar that is exiting, or that has too many waiting requests, makes no checks.
+  if (answer?.result === 'given-up' && answer.checks.length === 0)
+    return [{ name: WHOLE_ANSWER, kind: 'failed', reason: answer.reason, risk: null }];
+  if (answer === undefined || answer.checks.length === 0)
+    return [describeMissingAnswer('its answer is not understood', true)];
+  const { checks, notCovered } = answer;
   return checks.map(({ result: known, ...check }) => {
     const unknown = notCovered.includes(check.name) ? 'not-covered' : 'pending';
     return { ...check, kind: known === 'unknown' ? unknown : known };
   });
-}
-
-function decodeAnswer(body: string): unknown {
-  const [, result, reason] = /^(allowed|held): (.*)/.exec(body) ?? [];
-  try {
-    return result === undefined ? JSON.parse(body) : { result, reason };
-  } catch {
-    return undefined;
-  }
 }

@@ -805,7 +805,7 @@ test("an accepted risk silences only the sidecar's check for that risk", async (
   const run = (answer: SidecarAnswer) => simulate({ ...scenario, askSidecar: () => answer });
   assert.equal((await run(answerWith({ quorum }))).code, 0);
   assert.deepEqual((await run(answerWith({ quorum, election: CLOSED_PORT }))).order, []);
-  assert.equal((await run(answerWith({ sidecar: failCheck('an earlier release') }))).code, 0);
+  assert.deepEqual((await run(answerWith({ sidecar: failCheck('it is exiting') }))).order, []);
 });
 
 test('the sidecar watches the voters of other StatefulSets before every eviction', async () => {
@@ -825,15 +825,6 @@ test("while the sidecars differ, only the checks that need no peer's report can 
     simulate({ pods: HEALTHY, askSidecar: () => answerWith(outcomes, { arePeersAlike: false }) });
   assert.equal((await run({ quorum: failCheck('zk-0 is silent') })).code, 0);
   assert.deepEqual((await run({ election: CLOSED_PORT })).order, []);
-});
-
-test('the ignored count of a sidecar from an earlier release does not read like a lost quorum', async () => {
-  const count = failCheck('1 working voter would remain, and a majority needs 2');
-  const askSidecar = () => answerWith({ sidecar: count }, { arePeersAlike: false });
-  const { code, output } = await simulate({ pods: HEALTHY, askSidecar });
-  assert.equal(code, 0);
-  assert.match(output.join('\n'), /objection was ignored, because/);
-  assert.doesNotMatch(output.join('\n'), /would remain/);
 });
 
 test('a sidecar that cannot read its server vetoes only if nobody else can, although it has a login', async () => {

@@ -82,7 +82,13 @@ test("no member may stop against its sidecar's objection", async () => {
   const dependencies = createFakeDependencies(loadHealthyCluster(), [], []);
   const settings = await readRolloutArguments(['sts/zookeeper', '--may-stop=zookeeper-1']);
   const answer = {
-    checks: parseSidecarChecks('held: a port is blocked'),
+    checks: parseSidecarChecks(
+      JSON.stringify({
+        result: 'held',
+        reason: '',
+        checks: [{ name: 'election', result: 'failed', reason: 'a port is blocked' }],
+      }),
+    ),
     hasAnswered: true,
     arePeersAlike: true,
     hasCredentials: false,
@@ -108,13 +114,11 @@ test('--may-stop cannot be combined with a restart', async () => {
   );
 });
 
-test("only a safe answer of an earlier release's sidecar counts as passed", () => {
+test('an answer without checks never counts as passed', () => {
   for (const [body, kind] of [
-    ['{"result":"allowed","safe":true,"release":null,"reason":"ok"}', 'passed'],
-    ['{"result":"allowed","safe":false,"release":"unknown","reason":"blind"}', 'not-covered'],
-    ['{"result":"held","safe":false,"release":null,"reason":"one is out"}', 'failed'],
-    ['allowed: ok\n', 'not-covered'],
-    ['held: one is out\n', 'failed'],
+    ['{"result":"given-up","safe":false,"release":null,"reason":"exiting","checks":[]}', 'failed'],
+    ['{"result":"allowed","safe":true,"release":null,"reason":"ok"}', 'pending'],
+    ['allowed: ok\n', 'pending'],
     ['<html>', 'pending'],
   ] as const) {
     const checks = parseSidecarChecks(body).map((check) => check.kind);

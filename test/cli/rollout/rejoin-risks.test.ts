@@ -49,9 +49,12 @@ async function assertOnlyWarns(
 test('a missing Service keeps a member from stopping only if the member list may use it', async () => {
   const needed = { ...configure(formatServers(formatPodName)), objects: { services: [] } };
   assert.equal((await run(admit(PLAIN), needed, MAY_STOP)).outcome, 'rejoin-at-risk');
-  for (const risk of ['rejoin-at-risk', 'quorum-at-risk']) {
+  for (const [risk, expected] of [
+    ['rejoin-at-risk', 'complete'],
+    ['quorum-at-risk', 'rejoin-at-risk'],
+  ]) {
     const { outcome } = await run(admit(PLAIN), needed, MAY_STOP, `--accept-risk=${risk}`);
-    assert.equal(outcome, 'complete');
+    assert.equal(outcome, expected);
   }
   const services = [0, 1, 2].map((at) => ({
     ...createService(),

@@ -70,7 +70,7 @@ function isConfirmedByConfig(finding: ReportedFinding): boolean {
   return finding.certainty === 'confirmed' && citesProxyConfiguration(finding);
 }
 
-/** The reports of released sidecars name the source of a finding only in its evidence. */
+/** A sidecar's report names the source of a finding only in its evidence. */
 function citesProxyConfiguration({ evidence }: ReportedFinding): boolean {
   return evidence.some((row) => row.startsWith(PROXY_CONFIGURATION_EVIDENCE));
 }

@@ -1,5 +1,4 @@
 import * as z from 'zod';
-import { ADDED_LATER } from '../../../model/added-fields.ts';
 import { ensembleDocumentSchema } from '../../../model/ensemble-schema.ts';
 import { MESH_KINDS } from '../../../model/link.ts';
 import { reportSchema } from '../../../model/report-schema.ts';
@@ -57,7 +56,6 @@ const cause = z.strictObject({
   remedy: text.describe('The sentences of `steps` as one paragraph.'),
   steps: z
     .array(step)
-    .meta(ADDED_LATER)
     .describe('The steps that an operator should take to fix the problem, in order.'),
   commands: texts
     .optional()
@@ -92,14 +90,11 @@ const member = z.strictObject({
   troubles: texts.describe(
     'The name and reason of each waiting or terminated container, such as `server: CrashLoopBackOff`.',
   ),
-  observations: texts
-    .meta(ADDED_LATER)
-    .describe(
-      "For a failing member without a confirmed cause: its containers' states, its newest warning event and the last lines of its log. The list is empty for other members.",
-    ),
+  observations: texts.describe(
+    "For a failing member without a confirmed cause: its containers' states, its newest warning event and the last lines of its log. The list is empty for other members.",
+  ),
   voters: texts
     .nullable()
-    .meta(ADDED_LATER)
     .describe(
       'The pod names of the voting members according to this member, or null if its member list is unknown.',
     ),

@@ -21,10 +21,8 @@ export type SidecarState = Immutable<z.infer<typeof sidecarStateSchema>>;
 
 export function readSidecarState(report: unknown): SidecarState {
   const quorum = getField(report, 'quorum');
-  // A sidecar before 0.7.0 names no reason, and its page has this one.
-  const unnamedReason = getField(quorum, 'writesBlocked') === true ? 'writes-blocked' : undefined;
   return sidecarStateSchema.parse({
-    writesBlockedBy: getField(quorum, 'writesBlockedBy') ?? unnamedReason,
+    writesBlockedBy: getField(quorum, 'writesBlockedBy'),
     writesFailing: getField(quorum, 'writesFailing'),
     lost: getField(quorum, 'lost'),
     serverState: getField(report, 'asked', 'server', 'state'),
