@@ -138,9 +138,8 @@ function addRestartTimes(pod: SavedPod, changes: ChangeHistory): SavedPod {
 function addResumeCommand(changes: ChangeHistory, namespace: string | null): ChangeHistory {
   const { set } = changes;
   if (set === null || set.pauseCommand === null || set.resumeCommand !== undefined) return changes;
-  const target = formatStatefulSetTarget({ name: set.name, namespace });
   const patch = quoteShellArgument(JSON.stringify({ spec: { updateStrategy: ROLLING_UPDATE } }));
-  const resumeCommand = `kubectl patch ${target} --type=merge -p ${patch}`;
+  const resumeCommand = `kubectl patch ${formatStatefulSetTarget({ name: set.name, namespace })} --type=merge -p ${patch}`;
   return { ...changes, set: { ...set, resumeCommand } };
 }
 

@@ -296,13 +296,13 @@ test('with a Role for one namespace, only a DENY policy is certain', async () =>
   await check({ action: 'DENY', ...to({ ports: ['2888'] }) }, DENIED);
 });
 
-test('each policy risk accepts only itself, and quorum-at-risk still accepts both', async () => {
+test('each policy risk accepts only itself, and quorum-at-risk accepts neither', async () => {
   const cluster = loadCluster('healthy', { ...authorize({}), ...omitTunnel({}) });
   for (const [accepted, expected] of [
     [[DENIED], BLOCKED],
     [[BLOCKED], DENIED],
     [[DENIED, BLOCKED], 'evict'],
-    [['quorum-at-risk'], 'evict'],
+    [['quorum-at-risk'], DENIED],
   ] as const)
     assert.equal((await planRollout(cluster, accepted)).outcome, expected);
   assert.equal(isAccepted({ acceptedRisks: [DENIED, BLOCKED] }, 'quorum-at-risk'), false);

@@ -58,9 +58,9 @@ for (const [reason, quorum] of [
     (name) => [name, { writesFailing: name }] as const,
   ),
   ['no-majority', { lost: true }],
-  ['writes-blocked', { writesBlocked: true }],
+  ['writes-refused', { writesBlockedBy: 'writes-refused' }],
 ] as const) {
-  test(`the outage ${reason} is reported in a pause between its failures`, async () => {
+  test(`the outage ${reason} in ${Object.keys(quorum)} is reported in a pause between its failures`, async () => {
     const { health, summary, causes } = await diagnoseAsJson(addSidecar([], { quorum }));
     assert.deepEqual([health, causes[0]?.code], ['not-healthy', 'reported-outage']);
     assert.ok(summary.includes(`(${reason})`), summary);
@@ -120,7 +120,7 @@ test('the first line says that writes were not checked if nothing could query th
     const { health, summary } = await diagnoseSaved(t, MEMORY_FULL, (pod) =>
       hasReplicaReports && !pod.report?.primary
         ? pod
-        : { ...pod, report: null, sidecarFindings: [] },
+        : { ...pod, report: null, sidecarFindings: [], sidecarState: undefined },
     );
     assert.equal(health, 'healthy');
     assert.match(summary, /writes were not checked/);

@@ -37,7 +37,8 @@ async function analyzeSaved(t: TestContext, name: string, edit = (pod: Collected
     folder,
   ]);
   const saved = await loadCollectedData(folder);
-  const collection = { ...saved, pods: saved.pods.map(edit) };
+  // Without the history of changes, only the verified causes decide the result.
+  const collection = { ...saved, changes: undefined, pods: saved.pods.map(edit) };
   const located = {
     set: null,
     pods: [],
