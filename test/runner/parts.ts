@@ -161,8 +161,6 @@ export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
         'deploy/alertmanager.test.ts',
         'deploy/lift-gate.test.ts',
         'deploy/chart.test.ts',
-        'deploy/keep-list-prometheus.test.ts',
-        'deploy/keep-list.test.ts',
         'deploy/dashboard-values.test.ts',
         'deploy/paging/',
         'deploy/overlays.test.ts',
