@@ -168,6 +168,7 @@ export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
         'deploy/promtool.test.ts',
         'deploy/quick-elections.test.ts',
         'deploy/quick-start.test.ts',
+        'deploy/real-prometheus.test.ts',
         'deploy/release.test.ts',
         'deploy/schemas.test.ts',
         'deploy/zookeeper-example.test.ts',
