@@ -1,7 +1,6 @@
 import type { ServerResponse } from '../collectors/server/adapter.ts';
 import type { QueryResults } from '../model/evidence.ts';
 import {
-  isReadable,
   recordServerStatus,
   type ServerStatus,
   type TrackedServerStatus,
@@ -17,8 +16,8 @@ const INTERVAL_MS = {
   healthy: 2_000,
   /**
    * The polling interval if the status cannot be queried, for example because a password is missing
-   * or the endpoint is disabled. It is long because a person must fix the cause, and the server may
-   * log every attempt.
+   * or the endpoint is disabled. The adapter repeats a rejected request even less often
+   * (`rejections.ts`).
    */
   unavailable: 5_000,
 };
@@ -27,11 +26,6 @@ const INTERVAL_MS = {
  * often, because it is likely to recover soon.
  */
 const RECOVERY_WINDOW_MS = 15_000;
-/**
- * If the server has rejected the requests for `afterMs`, the interval grows to half of the time
- * that this has lasted, up to `maxMs`. The maximum also limits how long new credentials stay unused.
- */
-const BACKOFF = { afterMs: 60_000, maxMs: 120_000 };
 
 export interface ServerPollerDependencies {
   readonly clock: () => number;
@@ -65,7 +59,6 @@ export function createServerPoller({
   let isPolling = false;
   let isRefreshWanted = false;
   let isStopped = false;
-  let wasReadable = false;
 
   async function queryAndPublish(): Promise<number> {
     const { status, srvr } = await query();
@@ -76,16 +69,7 @@ export function createServerPoller({
     evidence = recordServerStatus(evidence, { ...status, members }, atMs);
     if (evidence.consecutive === 1) changedAtMs = atMs;
     onResponse({ server: evidence, srvr: srvr && { answer: srvr, atMs } });
-    wasReadable ||= isReadable(status) || status.isAwaitingPeer === true;
-    // A server that expects TLS only closes the connection, which gives `unknown`. If the status was
-    // readable before, the settings are right and the failure may end at any time.
-    const isRejected =
-      status.state === 'unauthorized' ||
-      (status.state === 'unknown' && !wasReadable && status.connectionRefusal === undefined);
-    const unchangedMs = atMs - changedAtMs;
-    return isRejected && unchangedMs >= BACKOFF.afterMs
-      ? Math.min(unchangedMs / 2, BACKOFF.maxMs)
-      : chooseInterval(status, unchangedMs < RECOVERY_WINDOW_MS);
+    return chooseInterval(status, atMs - changedAtMs < RECOVERY_WINDOW_MS);
   }
 
   async function poll(): Promise<void> {

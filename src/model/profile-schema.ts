@@ -84,6 +84,12 @@ const port = z.strictObject(
       .array(portNumber, 'must be a list of port numbers, such as [2181]')
       .min(1, 'must contain at least one port number')
       .describe('The port numbers. A listener on any one of them is enough.'),
+    tlsPorts: z
+      .array(portNumber, 'must be a list of port numbers, such as [2281]')
+      .optional()
+      .describe(
+        'The port numbers on which the server expects TLS by convention. Without TLS settings, they get no status request.',
+      ),
     // `leader` means that only the elected leader opens the port. A follower may connect before the
     // port is open. In a service mesh, that early attempt causes another election.
     listens: defineEnum(['every-member', 'voters', 'leader', 'optional']).describe(

@@ -96,6 +96,11 @@ export function listStatusPorts(profile: Profile): readonly number[] {
   return typeof port === 'number' ? [port] : getPortSpec(profile, port).ports;
 }
 
+/** Returns true if the server expects TLS on this port by convention. */
+export function isTlsPort({ ports }: Profile, port: number): boolean {
+  return ports.some(({ tlsPorts }) => tlsPorts?.includes(port));
+}
+
 /**
  * The key in `--ports` for the port on which followers relay commits to observers, as in `--ports
  * observer-master=2191`.

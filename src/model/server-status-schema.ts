@@ -165,6 +165,8 @@ export const serverStatusSchema = z.strictObject({
   isLoginRejected: z.boolean().optional(),
   /** True if the response is invalid in the protocol, which no missing login or TLS setting explains. */
   isGarbled: z.boolean().optional(),
+  /** True if the request failed in a way that a wrong port, protocol or TLS setting would explain. */
+  isMismatched: z.boolean().optional(),
   /** True if the request timed out, and the server may have been waiting for another member. */
   isAwaitingPeer: z.boolean().optional(),
   /**

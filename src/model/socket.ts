@@ -130,6 +130,8 @@ export interface Socket {
   readonly vitals?: TcpInfo;
   /** Present for a listener on 0.0.0.0 whose port is not also open on `::`. Pasted listings do not provide it. */
   readonly isIPv4Wildcard?: true;
+  /** Present for a listener, which has another inode after its server restarts. Pasted listings do not provide it. */
+  readonly inode?: number;
   /** A listener's backlog limit. `/proc` does not provide it. */
   readonly acceptQueueLimit?: number;
   /** The netlink socket ID, which allows this connection to be queried individually. */

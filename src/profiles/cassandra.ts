@@ -15,7 +15,7 @@ export const cassandra: Profile = {
   name: 'cassandra',
   title: 'Apache Cassandra',
   ports: [
-    definePort('client', [9042, 9142], 'native transport port', 'loopback'),
+    definePort('client', [9042, 9142], 'native transport port', 'loopback', { tlsPorts: [9142] }),
     definePort('storage', [7000, 7001], 'storage port', 'loopback', {
       links: { kind: 'pairwise', bothWays: true, perPair: { least: 1, usual: 2 } },
       heartbeat: { from: 'some-peer', everyMs: 1_000, bearsMs: 18_000 },

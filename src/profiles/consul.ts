@@ -12,7 +12,10 @@ export const consul: Profile = {
   name: 'consul',
   title: 'Consul servers',
   ports: [
-    definePort('client', [8500, 8501], 'HTTP port', 'loopback', { listens: 'optional' }),
+    definePort('client', [8500, 8501], 'HTTP port', 'loopback', {
+      listens: 'optional',
+      tlsPorts: [8501],
+    }),
     definePort('server', [8300], 'server port', 'wildcard', {
       listens: 'voters',
       links: { kind: 'hub', perPair: { least: 1, usual: 3 } },

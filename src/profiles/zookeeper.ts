@@ -19,6 +19,8 @@ export const zookeeper: Profile = {
   title: 'Apache ZooKeeper',
   ports: [
     definePort('client', [2181, 2281], 'client port', 'wildcard', {
+      // Bitnami's image uses port 3181.
+      tlsPorts: [2281, 3181],
       clientLimit: { setting: 'maxClientCnxns', default: 60 },
     }),
     definePort('quorum', [2888], 'quorum port', 'pod', {

@@ -126,6 +126,7 @@ function readSocket(position: RowPosition, integers: IntegerReader): Socket {
       ? { vitals: info.vitals }
       : {}),
     ...(state === 'listen' ? { acceptQueueLimit: integers.u32(bytes, at + 60) } : {}),
+    ...(state === 'listen' && { inode: integers.u32(bytes, at + INODE_OFFSET) }),
     ...(state === 'listen' &&
       local.address === '*' &&
       u8(bytes, at) === AF_INET && { isIPv4Wildcard: true }),

@@ -101,7 +101,9 @@ export function parseSocketQueuesAndUid(
   bytes: Uint8Array,
   end: number,
   head: SocketPortsAndState,
-): (SocketQueuesAndUid & { readonly probes: number }) | SocketLineParseError {
+):
+  | (SocketQueuesAndUid & { readonly probes: number; readonly inode: number })
+  | SocketLineParseError {
   const queues = getQueuesOffset(head);
   const uidEnd = findColumnEnd(bytes, queues + 38, end);
   const timeoutEnd = findColumnEnd(bytes, uidEnd, end);
@@ -117,7 +119,7 @@ export function parseSocketQueuesAndUid(
   if (uid < 0 || probes < 0 || inode < 0 || tx < 0 || rx < 0) return 'bad-number';
   // Inode 0 means that no process holds the socket, because it was closed or has not been accepted
   // yet. Its uid is then meaningless.
-  return { tx, rx, uid: inode === 0 ? -1 : uid, probes };
+  return { tx, rx, uid: inode === 0 ? -1 : uid, probes, inode };
 }
 
 /** Hashes the remote address without allocating a string. */
@@ -171,6 +173,7 @@ export function parseProcSocketLine(
     retransmits,
     unansweredProbes: queues.probes,
     ...getSocketOwner(queues),
+    ...(state === 'listen' && { inode: queues.inode }),
     ...(state === 'listen' && local === '*' && digits === 8 && { isIPv4Wildcard: true }),
   };
 }

@@ -38,18 +38,11 @@ test('a rejected login is retried only every 5 s', async () => {
   assert.equal((await record(60_000, () => createServerStatus('unauthorized'))).length, 13);
 });
 
-for (const state of ['unauthorized', 'unknown'] as const) {
-  test(`a status that is always ${state} is finally requested 30 times an hour`, async () => {
-    const history = await record(7_200_000, () => createServerStatus(state));
-    assert.equal(history.filter(({ atMs }) => atMs > 3_600_000).length, 30);
-  });
-}
-
-test('a status that was readable before is still requested every 5 s', async () => {
-  const history = await record(600_000, (nowMs) =>
-    createServerStatus(nowMs === 0 ? 'serving' : 'unknown'),
+test('a server that starts late is noticed within 5 s', async () => {
+  const history = await record(700_000, (nowMs) =>
+    createServerStatus(nowMs <= 600_000 ? 'unknown' : 'serving'),
   );
-  assert.equal(history.filter(({ atMs }) => atMs > 540_000).length, 12);
+  assert.equal(history.find(({ status }) => status.state === 'serving')?.atMs, 605_000);
 });
 
 test('the last member list is kept while the server is down', async () => {

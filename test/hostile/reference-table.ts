@@ -86,6 +86,7 @@ function readRow(line: string): Socket {
     unansweredProbes: Number(at(11)),
     owner,
     accepted,
+    ...(state === 'listen' && { inode: Number(at(12)) }),
     ...(state === 'listen' && at(1) === '00000000' && { isIPv4Wildcard: true }),
   };
 }

@@ -164,7 +164,7 @@ test('messages for another request are skipped', () => {
 test("a listener's queue limit is read, and not taken for unacknowledged bytes", () => {
   const listener = { ...listens('10.0.0.1:3888'), rxQueueBytes: 3 };
   const [one] = read(rowMessage({ ...listener, txQueueBytes: 511 }, LITTLE)).sockets;
-  assert.deepEqual(one, { ...listener, acceptQueueLimit: 511 });
+  assert.deepEqual(one, { ...listener, acceptQueueLimit: 511, inode: 4711 });
 });
 
 test('malformed rows are counted by reason', () => {

@@ -187,7 +187,7 @@ for (const [reason, line] of MALFORMED) {
       assert.deepEqual(table.malformed, { [reason]: 1 });
       assert.deepEqual(
         [...table.listeners, ...table.connections],
-        [{ ...before, isIPv4Wildcard: true }, after],
+        [{ ...before, isIPv4Wildcard: true, inode: 4711 }, after],
       );
       assert.equal(table.rowsRead, 2);
       assert.equal(table.ports.get(3888)?.states.established, 0);

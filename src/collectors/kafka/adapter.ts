@@ -86,7 +86,7 @@ export function createKafkaAdapter({ clock, isOneShot }: KafkaAdapterOptions): S
     const current = await connect(target);
     const { connection, versions } = current;
     const reason = explainUnsupportedServer(versions);
-    if (reason !== null) return createServerStatus('unknown', { reason });
+    if (reason !== null) return createServerStatus('unknown', { reason, isMismatched: true });
     const fromFeatures = await checkFeatures(current);
     if (fromFeatures !== null) return fromFeatures;
     const cluster = await send(connection, DESCRIBE_CLUSTER_REQUEST);

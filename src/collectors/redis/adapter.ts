@@ -1,4 +1,4 @@
-import { createServerStatus, type ServerStatus } from '../../model/server-status.ts';
+import { createServerStatus, isReadable, type ServerStatus } from '../../model/server-status.ts';
 import { readBasicCredentials } from '../client-connection.ts';
 import type { ConnectionRefusal } from '../server/adapter.ts';
 import {
@@ -9,7 +9,11 @@ import {
   type ServerTarget,
 } from '../server/connection.ts';
 import { createLoginHistory } from '../server/logins.ts';
-import { describeConnectionFailure } from '../server/new-connections.ts';
+import {
+  createConnectionTestFilter,
+  describeConnectionFailure,
+} from '../server/new-connections.ts';
+import { createRejectionLimiter } from '../server/rejections.ts';
 import {
   encodeCommand,
   getRedisErrorCode,
@@ -66,6 +70,33 @@ export function createRedisClient(): RedisClient {
   };
 }
 
+/**
+ * Creates a client for the status of one server. It limits the rejected requests itself, because a sentinel and
+ * its data server can reject them separately.
+ */
+export function createStatusClient(clock: () => number) {
+  const client = createRedisClient();
+  const filterTest = createConnectionTestFilter();
+  let latest = createServerStatus('unknown');
+  let refusal: ConnectionRefusal | null = null;
+  const limit = createRejectionLimiter<ServerStatus>(clock, (status) =>
+    refusal === null ? status : { ...status, connectionRefusal: refusal },
+  );
+  return {
+    async query(target: ServerTarget, read: (send: RedisCommandSender) => Promise<ServerStatus>) {
+      latest = await limit(target, () => queryRedis(client, target, read));
+      return latest;
+    },
+    async testNewConnection(target: ServerTarget) {
+      refusal = await filterTest(target, latest, () =>
+        testNewRedisConnection(target, isReadable(latest)),
+      );
+      return refusal;
+    },
+    close: client.close,
+  };
+}
+
 /** Runs `queryStatus` over the client's connection. Never rejects. */
 export async function queryRedis(
   client: RedisClient,
@@ -86,7 +117,7 @@ export async function queryRedis(
  * Tests whether the server serves a new connection. Any reply to the first command shows that, except for the
  * error of a server at `maxclients`. `isAnswering` says whether the lasting connection works.
  */
-export async function testNewRedisConnection(
+async function testNewRedisConnection(
   target: ServerTarget,
   isAnswering: boolean,
 ): Promise<ConnectionRefusal | null> {
@@ -176,10 +207,12 @@ export function convertUnexpectedReplyToStatus(
   if (code === null)
     return createServerStatus('unknown', {
       reason: `the server sent an unexpected reply to ${command}`,
+      isMismatched: true,
     });
   const { state, ...details } = ERROR_MEANINGS[code] ?? { state: 'unknown' };
   return createServerStatus(state, {
     reason: `the server rejected ${command} with ${code}`,
+    ...(code === 'ERR' && !isClientLimit(reply) && { isMismatched: true }),
     ...details,
   });
 }

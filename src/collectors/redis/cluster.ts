@@ -1,13 +1,11 @@
-import { createServerStatus, isReadable, type ServerStatus } from '../../model/server-status.ts';
+import { createServerStatus, type ServerStatus } from '../../model/server-status.ts';
 import { parseCount } from '../../util/pure/numbers.ts';
 import { type ServerStatusAdapter, validateReportedMemberList } from '../server/adapter.ts';
 import { toRequestError } from '../server/connection.ts';
 import {
   convertUnexpectedReplyToStatus,
-  createRedisClient,
-  queryRedis,
+  createStatusClient,
   type RedisCommandSender,
-  testNewRedisConnection,
 } from './adapter.ts';
 import {
   type ClusterNode,
@@ -40,16 +38,16 @@ interface FailedCommand {
 export function createRedisClusterAdapter(
   { isOneShot, clock } = { isOneShot: false, clock: () => performance.now() },
 ): ServerStatusAdapter {
-  const client = createRedisClient();
+  const client = createStatusClient(clock);
   const hasNewErrors = createErrorCounter(clock);
   return {
     async query(target) {
-      const status = await queryRedis(client, target, (send) =>
+      const status = await client.query(target, (send) =>
         queryCluster(send, isOneShot, hasNewErrors),
       );
       return { status, srvr: null };
     },
-    testNewConnection: (target, { status }) => testNewRedisConnection(target, isReadable(status)),
+    testNewConnection: client.testNewConnection,
     close: client.close,
   };
 }

@@ -1,12 +1,10 @@
-import { createServerStatus, isReadable, type ServerStatus } from '../../model/server-status.ts';
+import { createServerStatus, type ServerStatus } from '../../model/server-status.ts';
 import { parseCount } from '../../util/pure/numbers.ts';
 import type { ServerStatusAdapter } from '../server/adapter.ts';
 import {
   convertUnexpectedReplyToStatus,
-  createRedisClient,
-  queryRedis,
+  createStatusClient,
   type RedisCommandSender,
-  testNewRedisConnection,
 } from './adapter.ts';
 import { createMasterIdentifier } from './master-identity.ts';
 import {
@@ -35,8 +33,8 @@ interface SentinelKnowledge {
 export function createSentinelAdapter(
   { clock } = { clock: () => performance.now() },
 ): ServerStatusAdapter {
-  const sentinel = createRedisClient();
-  const redis = createRedisClient();
+  const sentinel = createStatusClient(clock);
+  const redis = createStatusClient(clock);
   const hasNewErrors = createErrorCounter(clock);
   const identifyMaster = createMasterIdentifier();
   const survey = createReplicaSurvey(clock);
@@ -44,7 +42,7 @@ export function createSentinelAdapter(
     async query(target) {
       const { dataServer } = target;
       const known: SentinelKnowledge = { masters: null, replicas: null };
-      const status = await queryRedis(sentinel, target, async (send) => {
+      const status = await sentinel.query(target, async (send) => {
         const [list, info] = await send([
           ['SENTINEL', 'MASTERS'],
           ['INFO', 'sentinel'],
@@ -62,7 +60,7 @@ export function createSentinelAdapter(
       if (dataServer === undefined) return { status, srvr: null };
       // Redis can be a working master although its sentinel has failed, so it is asked in any case.
       const { masters, replicas, ...group } = known;
-      const data = await queryRedis(redis, { ...target, ...dataServer }, async (send) => {
+      const data = await redis.query({ ...target, ...dataServer }, async (send) => {
         const server = await queryMonitoredServer(send, replicas, hasNewErrors);
         const identity = await identifyMaster(send, server, masters);
         return {
@@ -84,9 +82,8 @@ export function createSentinelAdapter(
     async testNewConnection(target, { status: latest }) {
       const role = latest.replication?.role ?? 'unknown';
       const [own, data = null] = await Promise.all([
-        testNewRedisConnection(target, isReadable(latest)),
-        target.dataServer &&
-          testNewRedisConnection({ ...target, ...target.dataServer }, role !== 'unknown'),
+        sentinel.testNewConnection(target),
+        target.dataServer && redis.testNewConnection({ ...target, ...target.dataServer }),
       ]);
       // A master's refusal blocks writes by itself, whereas clients can ask any sentinel for the master.
       if (own === null || (data !== null && role !== 'replica')) return data;

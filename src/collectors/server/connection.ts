@@ -69,7 +69,14 @@ export function convertErrorToServerStatus(error: unknown): ServerStatus {
   return createServerStatus(reason === 'timeout' ? 'unresponsive' : 'unknown', {
     reason: /^[A-Z\d_/]+$/.test(message) ? `the request failed with ${message}` : message,
     ...(reason === 'not-understood' && { isGarbled: true }),
+    ...(isMismatch(reason, message) && { isMismatched: true }),
   });
+}
+
+/** An `unreachable` error is a mismatch if it comes from TLS, whose codes have underscores, unlike those of the kernel. */
+function isMismatch(reason: StatusRequestFailureReason, message: string): boolean {
+  if (reason === 'unreachable') return message.includes('_');
+  return reason !== 'timeout' && reason !== 'refused';
 }
 
 /**
@@ -101,7 +108,9 @@ export function createResponseTooLargeError(maxBytes: number): RequestError {
 
 /** Whether a connection that was opened for one target can be reused for the other. */
 export function isSameServerTarget(a: ServerTarget, b: ServerTarget): boolean {
-  return a.host === b.host && a.port === b.port && a.client === b.client;
+  return (
+    a.host === b.host && a.port === b.port && a.listenerId === b.listenerId && a.client === b.client
+  );
 }
 
 function buildConnectOptions({

@@ -22,6 +22,8 @@ export interface Endpoint {
    * does not show whether a listener on `::` also accepts IPv4 connections.
    */
   readonly mayBeIPv6Only?: boolean;
+  /** Changes when the server opens the port again. It is undefined if nothing is known to listen there. */
+  readonly listenerId?: string | undefined;
 }
 
 /**
@@ -29,7 +31,11 @@ export interface Endpoint {
  * chosen.
  */
 export interface LocalListeners {
-  readonly listeners: readonly { readonly address: string; readonly port: number }[];
+  readonly listeners: readonly {
+    readonly address: string;
+    readonly port: number;
+    readonly inode?: number | undefined;
+  }[];
   /**
    * The pod's own IP addresses. Status requests can carry credentials, so they are sent only to
    * these addresses or to loopback.
@@ -48,9 +54,8 @@ export function chooseLocalServerEndpoint(
   { listeners, localAddresses }: LocalListeners,
 ): Endpoint {
   const port = ports.find((candidate) => listeners.some((listener) => listener.port === candidate));
-  const bound = listeners
-    .filter((listener) => listener.port === port)
-    .map(({ address }) => address);
+  const open = listeners.filter((listener) => listener.port === port);
+  const bound = open.map(({ address }) => address);
   const host = bound.includes('*')
     ? undefined
     : ['127.0.0.1', '::1', ...localAddresses, ...bound.filter(isLoopback)].find((address) =>
@@ -60,5 +65,12 @@ export function chooseLocalServerEndpoint(
     host: host ?? '127.0.0.1',
     port: port ?? fallbackPort,
     mayBeIPv6Only: bound.includes('*'),
+    listenerId:
+      port === undefined
+        ? undefined
+        : open
+            .map(({ inode }) => inode)
+            .sort()
+            .join(),
   };
 }

@@ -24,14 +24,16 @@ import {
   matchesAll,
 } from './http-rules.ts';
 import { describeConnectionFailure } from './new-connections.ts';
+import { getPauseWithoutLoginMs, hasLogin } from './rejections.ts';
 
 type StatusRequest = HttpStatusQuery['requests'][number];
 type Login = NonNullable<HttpStatusQuery['login']>;
 
 const MAX_JSON_VALUES = 32_768;
+const UNKNOWN_REQUEST_CODES: readonly number[] = [404, 405];
 /**
- * The longest wait before repeating an optional status request that the server denied. The delay
- * is long because the monitored server may log every denied request.
+ * The longest wait before repeating an optional status request whose login the server denied. The
+ * delay is long because the monitored server may log every denied request.
  */
 const MAX_DENIED_RETRY_MS = 300_000;
 /**
@@ -50,7 +52,7 @@ const ASKS_PEER_INTERVAL_MS = { answered: 5_000, timedOut: 15_000 };
 interface CachedResponse {
   readonly response: HttpResponse;
   readonly expiresAtMs: number;
-  /** The number of consecutive responses that denied the request, including this one. */
+  /** The number of consecutive responses that denied the request or did not know it, including this one. */
   readonly denials: number;
 }
 
@@ -94,6 +96,7 @@ export function createHttpAdapter(
     // skipped, because they can hang while the cluster has no leader.
     const early = deriveStatusFromHttpResponses(query, responses, response.code);
     if (early.state === 'not-serving') return early;
+    if (early.state === 'unknown' && isMismatch(response)) return { ...early, isMismatched: true };
     let deniedPath: string | undefined;
     for (const request of optional) {
       if (!matchesAll(responses, request.when ?? {})) continue;
@@ -177,6 +180,11 @@ function openSession(target: ServerTarget, login: Login | undefined): Session {
   return { target, agent, cache: new Map(), login, deprecatedRequests: new Set(), token: null };
 }
 
+/** A Go server that expects TLS answers plain text with 400. A server that is starting answers with 5xx. */
+function isMismatch({ code }: HttpResponse): boolean {
+  return (code >= 300 && code <= 400) || UNKNOWN_REQUEST_CODES.includes(code);
+}
+
 function isDenied(response: HttpResponse, login: Login | undefined): boolean {
   if (response.code === 401 || response.code === 403) return true;
   const text = login?.deniedText;
@@ -230,16 +238,16 @@ async function sendCachedRequest(
   const cached = session.cache.get(request.name);
   if (cached !== undefined && nowMs < cached.expiresAtMs) return cached.response;
   const response = await sendRequestWithLogin(session, request);
-  const denials = isDenied(response, session.login) ? (cached?.denials ?? 0) + 1 : 0;
+  const isUnknown = !hasLogin(session.target) && UNKNOWN_REQUEST_CODES.includes(response.code);
+  const denials = isUnknown || isDenied(response, session.login) ? (cached?.denials ?? 0) + 1 : 0;
   const intervalMs =
     denials > 0 ? computeDeniedRetryMs(session.target, denials) : (request.intervalMs ?? 0);
   session.cache.set(request.name, { response, expiresAtMs: nowMs + intervalMs, denials });
   return response;
 }
 
-function computeDeniedRetryMs({ client }: ServerTarget, denials: number): number {
-  // Without credentials, an early retry cannot succeed.
-  if (client?.authorization == null) return MAX_DENIED_RETRY_MS;
+function computeDeniedRetryMs(target: ServerTarget, denials: number): number {
+  if (!hasLogin(target)) return getPauseWithoutLoginMs(denials);
   return Math.min(MIN_DENIED_RETRY_MS * 2 ** (denials - 1), MAX_DENIED_RETRY_MS);
 }
 

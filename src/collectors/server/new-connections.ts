@@ -2,8 +2,9 @@
  * Notices a server that locks new clients out. Most status requests use one lasting connection, which keeps
  * working after the server has reached its limit of clients or of open files.
  */
+import type { ServerStatus } from '../../model/server-status.ts';
 import type { ConnectionRefusal, ServerStatusAdapter } from './adapter.ts';
-import { toRequestError } from './connection.ts';
+import { isSameServerTarget, type ServerTarget, toRequestError } from './connection.ts';
 
 const INTERVAL_MS = 10_000;
 /** One test can time out because the server or the sidecar was paused. */
@@ -20,6 +21,24 @@ export function describeConnectionFailure(error: unknown): string | null {
     default:
       return null;
   }
+}
+
+type ConnectionTest = () => Promise<ConnectionRefusal | null>;
+
+/**
+ * Creates a function that runs a test unless the server would only reject it like the `latest` status request.
+ * A server at its limit looks like a mismatch, because it closes the connection, but one passed test rules that out.
+ */
+export function createConnectionTestFilter() {
+  let passed: ServerTarget | null = null;
+  return async (target: ServerTarget, latest: ServerStatus, test: ConnectionTest) => {
+    // A denied request has used a new connection.
+    if (latest.state === 'unauthorized') return null;
+    if (latest.isMismatched && passed !== null && isSameServerTarget(passed, target)) return null;
+    const refusal = await test();
+    passed = latest.isMismatched && refusal === null ? target : null;
+    return refusal;
+  };
 }
 
 /** Adds the result of the latest tests to each status. They run in the background, so that they never delay readiness. */

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { listStatusPorts, type Profile, type StatusQuery } from '../../model/profile.ts';
+import { isTlsPort, listStatusPorts, type Profile, type StatusQuery } from '../../model/profile.ts';
 import { createServerStatus, isReadable } from '../../model/server-status.ts';
 import { SERVER_REQUEST_LIMITS } from '../bounded.ts';
 import type { HttpClientConfig } from '../client-connection.ts';
@@ -8,6 +8,7 @@ import type { ServerTarget } from './connection.ts';
 import { chooseLocalServerEndpoint, type Endpoint, type LocalListeners } from './hosts.ts';
 import { addLoginFallback, markRejectedLogins } from './logins.ts';
 import { addNewConnectionTest } from './new-connections.ts';
+import { limitRejectedQueries } from './rejections.ts';
 import { listDataServerPorts } from './stop-requirements.ts';
 
 interface StatusAdapterOptions {
@@ -22,6 +23,8 @@ interface StatusAdapterOptions {
    * instead of loading the list in the background.
    */
   readonly isOneShot: boolean;
+  /** True if a server that logs each status request is asked less often, at the price of a slower detection. */
+  readonly isQuiet?: boolean;
 }
 
 /**
@@ -33,7 +36,10 @@ export async function loadStatusAdapter(
   options: StatusAdapterOptions,
 ): Promise<ServerStatusAdapter> {
   const adapter = markRejectedLogins(await loadProtocolAdapter(query, options));
-  return options.isOneShot ? adapter : addNewConnectionTest(adapter, options.clock);
+  if (options.isOneShot) return adapter;
+  const tested = addNewConnectionTest(adapter, options.clock);
+  // The clients of Redis have their own limits.
+  return query.protocol.startsWith('redis-') ? tested : limitRejectedQueries(tested, options.clock);
 }
 
 async function loadProtocolAdapter(
@@ -66,24 +72,44 @@ async function loadProtocolAdapter(
 }
 
 /**
- * Chooses the address and port for status requests to the server in this pod. A TLS client searches
- * the profile's ports in reverse order, because profiles list the TLS port last.
+ * Chooses the address and port for status requests to the server in this pod, or explains why no request may be
+ * sent. A TLS client searches the profile's ports in reverse order, because profiles list the TLS port last.
+ * `needsListener` is for a request that the user has not asked for, which goes only to a port that is known to be open.
  */
 export function buildLocalServerTarget(
   profile: Profile,
   portOverride: number | null,
   client: HttpClientConfig | undefined,
   local: LocalListeners,
-): ServerTarget {
+  { needsListener = false } = {},
+): ServerTarget | ServerResponse {
   const ports = portOverride === null ? listStatusPorts(profile) : [portOverride];
+  const isUsable = (port: number): boolean =>
+    client?.tls != null || port === portOverride || !isTlsPort(profile, port);
   const preferred = client?.tls == null ? ports : ports.toReversed();
+  const endpoint = chooseLocalServerEndpoint(
+    [...preferred.filter(isUsable), ...preferred],
+    ports.find(isUsable) ?? ports[0] ?? 0,
+    local,
+  );
+  if (!isUsable(endpoint.port))
+    return createUnaskedResponse(
+      `port ${endpoint.port} expects TLS, but --server-client-config has no TLS settings (if the port uses plain text, name it in --server-status-port)`,
+    );
   const dataServer = chooseLocalServerEndpoint(listDataServerPorts(profile), 0, local);
+  // A data server is asked even if the server beside it has failed.
+  if (needsListener && endpoint.listenerId === undefined && dataServer.port === 0)
+    return createUnaskedResponse(`the server does not listen on port ${endpoint.port}`);
   return {
-    ...chooseLocalServerEndpoint(preferred, ports[0] ?? 0, local),
+    ...endpoint,
     ...(dataServer.port !== 0 && { dataServer }),
     client,
     ...SERVER_REQUEST_LIMITS,
   };
+}
+
+function createUnaskedResponse(reason: string): ServerResponse {
+  return { status: createServerStatus('unknown', { reason }), srvr: null };
 }
 
 export interface Timers {
@@ -101,10 +127,8 @@ export async function queryServerOnce(
   target: Endpoint & Partial<ServerTarget>,
   { srvrOnly = false, timers: { clock, delay } = REAL_TIMERS } = {},
 ): Promise<ServerResponse> {
-  if (profile.status === undefined) {
-    const reason = `the profile ${profile.name} does not define a status request`;
-    return { status: createServerStatus('unknown', { reason }), srvr: null };
-  }
+  if (profile.status === undefined)
+    return createUnaskedResponse(`the profile ${profile.name} does not define a status request`);
   const adapter = await loadStatusAdapter(profile.status, { clock, srvrOnly, isOneShot: true });
   const fullTarget = { ...SERVER_REQUEST_LIMITS, ...target };
   try {

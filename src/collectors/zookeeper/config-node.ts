@@ -13,9 +13,11 @@ import { parseMembersFile } from './parse-members-file.ts';
 // Each message is prefixed with its length, and integers are big-endian.
 const CONFIG_PATH = '/zookeeper/config';
 const OP_GET_DATA = 4;
+const OP_PING = 11;
 const OP_CHECK = 13;
 const OP_MULTI = 14;
 const OP_CLOSE_SESSION = -11;
+const PING_REQUEST_ID = -2;
 const ANY_VERSION = -1;
 const PASSWORD_BYTES = 16;
 /** A reply starts with a request ID (4 bytes), a zxid (8) and an error code (4). */
@@ -66,8 +68,10 @@ export interface ZooKeeperSession {
   readonly timeoutMs: number;
   /** Reads the member list, which also keeps the session alive. Rejects if the request fails. */
   readConfig(): Promise<ZooKeeperMembershipConfig>;
-  /** Returns true if the latest reply shows that the server's last transaction is still `zxid`. */
-  isAtZxid(zxid: string): boolean;
+  /** Keeps the session alive with a request that no ACL can deny. Rejects if the server does not answer. */
+  ping(): Promise<void>;
+  /** Returns the server's last transaction according to the latest reply, or null before the first reply. */
+  getZxid(): string | null;
   /**
    * Requests a transaction that changes no data. Resolves when the server has committed or denied
    * it, and rejects if the server does not answer.
@@ -75,6 +79,8 @@ export interface ZooKeeperSession {
   commit(): Promise<void>;
   /** Never rejects, because ZooKeeper expires a session that could not be closed. */
   close(): Promise<void>;
+  /** Lets the session expire, which needs no request that the server could deny. */
+  abandon(): void;
 }
 
 /** Opens a session, and rejects if the server refuses it. Its requests must not overlap. */
@@ -107,7 +113,12 @@ export async function openSession(
       lastZxid = reply.readBigUInt64BE(ZXID_OFFSET);
       return parseConfigReply(reply, target.maxBytes);
     },
-    isAtZxid: (zxid) => lastZxid === BigInt(zxid),
+    async ping() {
+      const reply = await send(encodeIntegers(PING_REQUEST_ID, OP_PING));
+      lastZxid = reply.readBigUInt64BE(ZXID_OFFSET);
+    },
+    getZxid: () => (lastZxid === null ? null : `0x${lastZxid.toString(16)}`),
+    abandon: connection.close,
     async commit() {
       // A `multi` is a transaction with a digest even if an ACL denies its only operation. Each
       // operation starts with its type, a flag for the end of the list and an unused error code.

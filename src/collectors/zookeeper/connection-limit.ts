@@ -2,6 +2,7 @@
 import { connect, isIPv6 } from 'node:net';
 import type { ConnectionRefusal, ServerResponse } from '../server/adapter.ts';
 import { type ServerTarget, startRequestTimeout, toRequestError } from '../server/connection.ts';
+import { createConnectionTestFilter } from '../server/new-connections.ts';
 
 const IDLE_MS = 1_000;
 
@@ -9,16 +10,21 @@ const IDLE_MS = 1_000;
  * Each `srvr` request uses a new connection, so only a failed one needs this test. The test sends
  * nothing, because a listener that expects TLS also closes the connection, but only after a request.
  */
-export async function testConnectionLimit(
-  target: ServerTarget,
-  { srvr }: ServerResponse,
-): Promise<ConnectionRefusal | null> {
-  const wasClosed = srvr?.kind === 'failed' && (srvr.reason === 'empty' || srvr.reason === 'reset');
-  if (!wasClosed || !(await isIdleConnectionClosed(target))) return null;
-  return {
-    code: 'member-refuses-connections',
-    reason: 'the server closes each new connection at once, as it does at maxCnxns',
-  };
+export function createConnectionLimitTest() {
+  const filterTest = createConnectionTestFilter();
+  return (
+    target: ServerTarget,
+    { status, srvr }: ServerResponse,
+  ): Promise<ConnectionRefusal | null> =>
+    filterTest(target, status, async () => {
+      const wasClosed =
+        srvr?.kind === 'failed' && (srvr.reason === 'empty' || srvr.reason === 'reset');
+      if (!wasClosed || !(await isIdleConnectionClosed(target))) return null;
+      return {
+        code: 'member-refuses-connections',
+        reason: 'the server closes each new connection at once, as it does at maxCnxns',
+      };
+    });
 }
 
 /**

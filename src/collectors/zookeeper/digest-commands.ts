@@ -1,4 +1,4 @@
-/** Sends and parses `mntr` and `hash`, the two four-letter commands that reveal ZooKeeper's digests. */
+/** Sends and parses `mntr` and `hash`, the four-letter commands that reveal ZooKeeper's digests and the state of its log. */
 import { parseCount } from '../../util/pure/numbers.ts';
 import { type ServerTarget, toRequestError } from '../server/connection.ts';
 import { isCommandDenied, sendCommand } from './srvr.ts';
@@ -9,17 +9,47 @@ const MAX_MNTR_BYTES = 4_194_304;
 const LINE_WITHOUT_METRIC = /^zk_(?:version|server_state|peer_state|observer_master_id)\t/;
 
 /** `unavailable` means that the server does not reveal the count, and null that the count is unknown. */
-type MismatchCount = number | 'unavailable' | 'oversized' | null;
+export type MismatchCount = number | 'unavailable' | 'oversized' | null;
 
 /** `denied` means that `hash` is not on the allow list, and `empty` that it lists no transaction yet. */
 export type DigestSetting = 'enabled' | 'disabled' | 'denied' | 'empty';
 
+/** The numbers of requests that were queued for the transaction log, and that were flushed to it. */
+export interface LogCounters {
+  readonly queued: number;
+  readonly flushed: number;
+}
+
+/** The values that the sidecar reads from `mntr`. A value is null if the response lacks it. */
+export interface Metrics {
+  readonly mismatches: MismatchCount;
+  readonly outstanding: number | null;
+  readonly log: LogCounters | null;
+}
+
 /** Never rejects. */
-export function queryMismatchCount(target: ServerTarget): Promise<MismatchCount> {
+export function queryMetrics(target: ServerTarget): Promise<Metrics> {
   const limits = { ...target, maxBytes: MAX_MNTR_BYTES };
-  return sendCommand(limits, 'mntr').then(parseMismatchCount, (error) =>
-    toRequestError(error).reason === 'too-long' ? 'oversized' : null,
-  );
+  return sendCommand(limits, 'mntr').then(parseMetrics, (error) => ({
+    mismatches: toRequestError(error).reason === 'too-long' ? 'oversized' : null,
+    outstanding: null,
+    log: null,
+  }));
+}
+
+function parseMetrics(text: string): Metrics {
+  const queued = parseCount(readMetric(text, 'sync_processor_request_queued'));
+  const flushed = parseCount(readMetric(text, 'cnt_sync_processor_queue_and_flush_time_ms'));
+  return {
+    mismatches: parseMismatchCount(text),
+    outstanding: parseCount(readMetric(text, 'outstanding_requests')),
+    log: queued === null || flushed === null ? null : { queued, flushed },
+  };
+}
+
+/** The line must be complete, because the first digits of a count are a count too. */
+function readMetric(text: string, name: string): string | undefined {
+  return new RegExp(`^zk_${name}\\t(.*)\\r?\\n`, 'm').exec(text)?.[1];
 }
 
 /** Resolves to null if the response was lost or not understood. Never rejects. */
@@ -29,8 +59,7 @@ export function queryDigestSetting(target: ServerTarget): Promise<DigestSetting 
 
 export function parseMismatchCount(text: string): MismatchCount {
   if (isCommandDenied(text, 'mntr')) return 'unavailable';
-  // The line must be complete, because the first digits of a count are a count too.
-  const [, value] = /^zk_digest_mismatches_count\t(.*)\r?\n/m.exec(text) ?? [];
+  const value = readMetric(text, 'digest_mismatches_count');
   if (value !== undefined) return parseCount(value);
   if (!text.endsWith('\n') || !/^zk_server_state\t/m.test(text)) return null;
   const isOldRelease = /^zk_version\t3\.[0-5]\./.test(text);

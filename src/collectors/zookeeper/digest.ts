@@ -12,7 +12,7 @@
  */
 import type { DigestGap } from '../../model/vocabulary.ts';
 import type { ServerTarget } from '../server/connection.ts';
-import { type DigestSetting, queryDigestSetting, queryMismatchCount } from './digest-commands.ts';
+import { type DigestSetting, type MismatchCount, queryDigestSetting } from './digest-commands.ts';
 import {
   type DigestComparison,
   hasUnexplainedMismatches,
@@ -25,10 +25,8 @@ import {
 } from './digest-comparison.ts';
 import { querySrvr } from './srvr.ts';
 
-/** `mntr` computes several hundred metrics, so it is sent less often than `srvr`. */
-const INTERVAL_MS = 15_000;
-/** A match expires if the count has not been read for this long. */
-const MAX_READING_AGE_MS = 2 * INTERVAL_MS;
+/** A match expires if the count has not been read for this many intervals. */
+const MAX_READING_AGE = 2;
 /** How often a check without a result is repeated with the next status query. */
 const MAX_QUICK_REPETITIONS = 3;
 /** A test needs two transactions at most, because two rises of the count prove diverged data. */
@@ -54,6 +52,7 @@ type Commit = () => Promise<boolean>;
 interface DigestChecker {
   /** Reads the count if that is due, and tests the data if the count leaves a doubt. */
   check(target: ServerTarget, zxid: string, commit: Commit): Promise<void>;
+  isDue(): boolean;
   /** Reads the count, for a caller that causes the transactions itself. */
   read(target: ServerTarget, zxid: string): Promise<void>;
   /** Reads the count again after such a transaction, unless the result is known. */
@@ -65,15 +64,25 @@ interface DigestChecker {
   getResult(): DigestResult;
 }
 
+interface DigestCheckerOptions {
+  readonly clock: () => number;
+  readonly intervalMs: number;
+  readonly queryMismatchCount: (target: ServerTarget) => Promise<MismatchCount>;
+}
+
 /** A checker is valid only until the server restarts or has a new leader. */
-export function createDigestChecker(clock: () => number): DigestChecker {
+export function createDigestChecker({
+  clock,
+  intervalMs,
+  queryMismatchCount,
+}: DigestCheckerOptions): DigestChecker {
   const setting = createSettingReader();
-  const runIfDue = createSchedule(clock);
+  const schedule = createSchedule(clock, intervalMs);
   let comparison = INITIAL_COMPARISON;
   let reading: Reading = { kind: 'missing' };
 
   function getResult(): DigestResult {
-    return chooseResult(comparison, reading, setting.get(), clock());
+    return chooseResult(comparison, reading, setting.get(), clock() - MAX_READING_AGE * intervalMs);
   }
 
   async function read(target: ServerTarget, zxid: string, isAfterOwnCommit = false): Promise<void> {
@@ -121,8 +130,11 @@ export function createDigestChecker(clock: () => number): DigestChecker {
     }
   }
 
+  const isDue = () => !isComparisonUnavailable(reading, setting.get()) && schedule.isDue();
+
   return {
     getResult,
+    isDue,
     read,
     readAfterTransaction,
     isSuspect: () => hasUnexplainedMismatches(comparison),
@@ -132,8 +144,8 @@ export function createDigestChecker(clock: () => number): DigestChecker {
       return testData(target, commit);
     },
     async check(target, zxid, commit) {
-      if (isComparisonUnavailable(reading, setting.get())) return;
-      await runIfDue(async () => {
+      if (!isDue()) return;
+      await schedule.run(async () => {
         await read(target, zxid);
         await testData(target, commit);
         return getResult();
@@ -151,15 +163,14 @@ function chooseResult(
   comparison: DigestComparison,
   reading: Reading,
   setting: DigestSetting,
-  nowMs: number,
+  validSinceMs: number,
 ): DigestResult {
   if (comparison.status === 'diverged') return { hasDigestMismatch: true };
   if (isComparisonUnavailable(reading, setting)) return { digestGap: 'unavailable' };
   // A rise is a doubt that must not expire, even if the count can no longer be read or tested.
   if (hasUnrefutedRise(comparison)) return { digestGap: 'pending' };
   if (reading.kind === 'oversized') return { digestGap: 'oversized' };
-  if (reading.kind !== 'count' || nowMs - reading.atMs > MAX_READING_AGE_MS)
-    return { digestGap: 'pending' };
+  if (reading.kind !== 'count' || reading.atMs < validSinceMs) return { digestGap: 'pending' };
   if (comparison.status === 'untested')
     return { digestGap: comparison.canCommit ? 'pending' : 'unavailable' };
   return setting === 'enabled' ? { hasDigestMismatch: false } : { digestGap: 'unproven' };
@@ -186,25 +197,25 @@ function createSettingReader() {
   };
 }
 
-/**
- * Returns a function that runs a check if one is due and none is running. The next check is due after
- * `INTERVAL_MS`, or at once for the first few results in a row that are pending.
- */
-function createSchedule(clock: () => number) {
+/** The next check is due after `intervalMs`, or at once for the first few results in a row that are pending. */
+function createSchedule(clock: () => number, intervalMs: number) {
   let dueMs = Number.NEGATIVE_INFINITY;
   let pendingResults = 0;
-  let isRunning = false;
-  return async (check: () => Promise<DigestResult>): Promise<void> => {
-    if (isRunning || clock() < dueMs) return;
-    isRunning = true;
-    const startMs = clock();
-    const result = await check();
-    const isPending = 'digestGap' in result && result.digestGap === 'pending';
-    pendingResults = isPending ? pendingResults + 1 : 0;
-    const isQuick = isPending && pendingResults <= MAX_QUICK_REPETITIONS;
-    dueMs = startMs + (isQuick ? 0 : INTERVAL_MS);
-    isRunning = false;
+  return {
+    isDue: () => clock() >= dueMs,
+    async run(check: () => Promise<DigestResult>): Promise<void> {
+      dueMs = Number.POSITIVE_INFINITY;
+      const startMs = clock();
+      const isPending = isResultPending(await check());
+      pendingResults = isPending ? pendingResults + 1 : 0;
+      const isQuick = isPending && pendingResults <= MAX_QUICK_REPETITIONS;
+      dueMs = startMs + (isQuick ? 0 : intervalMs);
+    },
   };
+}
+
+export function isResultPending(result: DigestResult): boolean {
+  return 'digestGap' in result && result.digestGap === 'pending';
 }
 
 async function queryZxid(target: ServerTarget): Promise<string | null> {

@@ -177,6 +177,7 @@ export function convertSrvrToStatus(response: SrvrResponse): ServerStatus {
     case 'not-whitelisted':
       return createServerStatus('unknown', {
         reason: 'the srvr status command is disabled because it is not in 4lw.commands.whitelist',
+        isMismatched: true,
       });
     case 'failed':
       return convertErrorToServerStatus(new RequestError(response.reason, response.detail));

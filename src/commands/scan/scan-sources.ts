@@ -20,7 +20,7 @@ import type { DnsAnswers } from '../../model/names.ts';
 import type { Observation } from '../../model/observation.ts';
 import { EMPTY_NON_SOCKET_HEALTH_INPUTS } from '../../model/observation.ts';
 import type { Profile } from '../../model/profile.ts';
-import { listServerHostNames } from '../../model/server-status.ts';
+import { listServerHostNames, recordServerStatus } from '../../model/server-status.ts';
 import type { EvaluationSettings } from '../../model/settings.ts';
 import { isServerFaultUnconfirmed } from '../../quorum/local/server-faults.ts';
 import { listNamesToResolve } from '../../quorum/members/resolve-members.ts';
@@ -116,6 +116,8 @@ async function queryServer(
   const { sampleServerStatus } = await import('../../collectors/server/sample.ts');
   const client = serverClientConfig === null ? undefined : await loadClient(serverClientConfig);
   const target = buildLocalServerTarget(profile, serverStatusPort, client, local);
+  if ('status' in target)
+    return { server: recordServerStatus(null, target.status, performance.now()), srvr: null };
   const srvrOnly = !ask.includes('server');
   const { first, history } = await sampleServerStatus(profile, target, {
     clock: () => performance.now(),

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import {
   listObservers,
   listOtherMembers,
@@ -21,10 +22,15 @@ import { watchMembersFile } from '../../collectors/zookeeper/members-file.ts';
 import { hasEnvoyAdmin, type ServeCommandSettings } from '../../config/settings.ts';
 import type { ScanError } from '../../model/agent-view.ts';
 import type { QueryableMember, QueryResults } from '../../model/evidence.ts';
-import { listClientPorts, listPeerPorts } from '../../model/profile.ts';
+import {
+  listClientPorts,
+  listPeerPorts,
+  listStatusPorts,
+  type Profile,
+} from '../../model/profile.ts';
 import type { NodeLoad } from '../../model/report.ts';
 import { listMemberHostNames, listServerHostNames } from '../../model/server-status.ts';
-import type { Address } from '../../model/socket.ts';
+import type { Address, Endpoint } from '../../model/socket.ts';
 import { listNamesToResolve } from '../../quorum/members/resolve-members.ts';
 import { alignDelayMs } from '../../util/pure/aligned-timers.ts';
 import { getErrorMessage } from '../../util/pure/errors.ts';
@@ -140,7 +146,7 @@ export async function createCollectors(
       server &&
       (() =>
         server.query({
-          listeners: listListeners(last),
+          listeners: last === null ? [] : listServerListeners(last, profile),
           localAddresses: interfaces.addresses() ?? [],
         })),
     envoy: createEnvoyAdminClient(command),
@@ -208,7 +214,7 @@ export async function createCollectors(
       last = scan;
       pollers.startEnvoyIfPresent();
       if (server === null) return;
-      const current = fingerprintTopology(scan, pollers.getResults());
+      const current = fingerprintTopology(scan, pollers.getResults(), profile);
       if (current === topology) return;
       topology = current;
       server.invalidate();
@@ -240,10 +246,27 @@ export async function createCollectors(
   };
 }
 
-function listListeners(scan: SocketScanOutcome | null) {
-  return (scan?.report.ports ?? []).flatMap(({ port, listener }) =>
+/**
+ * Lists the server's listeners. The status can have a port that the report does not show, and such a port counts
+ * only if its owner also has one of the system's other ports.
+ */
+function listServerListeners({ report, listeners = [] }: SocketScanOutcome, profile: Profile) {
+  const reported = report.ports.flatMap(({ port, listener }) =>
     (listener?.addresses ?? []).map((address) => ({ address, port })),
   );
+  const find = ({ address, port }: Endpoint) =>
+    listeners.find(({ local }) => local.port === port && local.address === address);
+  const owners = reported.map((endpoint) => find(endpoint)?.owner);
+  const unreported = listeners.filter(
+    ({ local, owner }) =>
+      listStatusPorts(profile).includes(local.port) &&
+      !report.ports.some(({ port }) => port === local.port) &&
+      owners.some((known) => isDeepStrictEqual(known, owner)),
+  );
+  return [...reported, ...unreported.map(({ local }) => local)].map((endpoint) => ({
+    ...endpoint,
+    inode: find(endpoint)?.inode,
+  }));
 }
 
 /**
@@ -252,15 +275,17 @@ function listListeners(scan: SocketScanOutcome | null) {
  * immediately, because its role or member list may have changed too.
  */
 function fingerprintTopology(
-  { report, unknownAddresses }: SocketScanOutcome,
+  scan: SocketScanOutcome,
   { peers }: QueryResults,
+  profile: Profile,
 ): string {
+  const { report, unknownAddresses } = scan;
   const peerSizes = [...(peers?.answer.answers.values() ?? [])].flatMap((response) =>
     response.kind === 'answered' ? [response.report.quorum.size] : [],
   );
   return [
     report.role,
-    report.ports.map(({ listener }) => listener !== null),
+    listServerListeners(scan, profile).map(({ port, inode }) => `${port} ${inode}`),
     report.peers.map(({ status }) => status),
     unknownAddresses.length,
     [...new Set(peerSizes)],

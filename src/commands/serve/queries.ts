@@ -37,17 +37,27 @@ export async function loadServerStatusClient(
   clock: () => number,
   onError: ReloadErrorHandler,
 ): Promise<ServerStatusClient | null> {
-  const { profile } = command.evaluation;
+  const { profile, isStatusOptional = false } = command.evaluation;
   if (profile.status === undefined || !isServerStatusQueryEnabled(command)) return null;
-  const { buildLocalServerTarget: buildLocalTarget, loadStatusAdapter } = await import(
+  const { buildLocalServerTarget, loadStatusAdapter } = await import(
     '../../collectors/server/query.ts'
   );
-  const srvrOnly = !command.ask.includes('server');
-  const adapter = await loadStatusAdapter(profile.status, { clock, srvrOnly, isOneShot: false });
+  const { ask, serverStatusPort } = command;
+  const adapter = await loadStatusAdapter(profile.status, {
+    clock,
+    srvrOnly: !ask.includes('server'),
+    isOneShot: false,
+    // A sidecar that asks its peers decides on stops, which need the latest status.
+    isQuiet: isStatusOptional && !ask.includes('srvr') && !ask.includes('peers'),
+  });
   const getClient = await openClientConfig(command.serverClientConfig, onError);
   return {
-    query: async (local) =>
-      adapter.query(buildLocalTarget(profile, command.serverStatusPort, await getClient(), local)),
+    async query(local) {
+      const target = buildLocalServerTarget(profile, serverStatusPort, await getClient(), local, {
+        needsListener: isStatusOptional && serverStatusPort === null,
+      });
+      return 'status' in target ? target : await adapter.query(target);
+    },
     invalidate: () => adapter.invalidate?.(),
   };
 }

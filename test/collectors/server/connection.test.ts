@@ -4,6 +4,9 @@ import { createServer } from 'node:net';
 import { test } from 'node:test';
 import { extractHost } from '../../../src/collectors/server/hosts.ts';
 import { buildLocalServerTarget } from '../../../src/collectors/server/query.ts';
+import { cassandra } from '../../../src/profiles/cassandra.ts';
+import { consul } from '../../../src/profiles/consul.ts';
+import { overridePorts } from '../../../src/profiles/index.ts';
 import { zookeeper } from '../../../src/profiles/zookeeper.ts';
 import { flood } from '../hostile-server.ts';
 import { queryStatus, serveTcp } from './fake-servers.ts';
@@ -54,7 +57,25 @@ test('the target follows the listeners but never leaves the pod', () => {
       listeners,
       localAddresses: ['192.0.2.1'],
     });
+    assert.ok('host' in target);
     assert.equal(`${target.host} ${target.port}`, expected);
+  }
+});
+
+test('no request goes to a TLS port without TLS settings, or by default to a closed port', () => {
+  const bitnami = overridePorts(zookeeper, new Map([['client', [2181, 3181]]]));
+  for (const [profile, open, override, needsListener, expected] of [
+    [zookeeper, 2281, null, false, /^port 2281 expects TLS/],
+    [bitnami, 3181, null, true, /^port 3181 expects TLS/],
+    [consul, 8501, null, true, /^port 8501 expects TLS/],
+    [cassandra, 9142, null, true, /^port 9142 expects TLS/],
+    [zookeeper, 2281, 2281, false, /^2281$/],
+    [zookeeper, 3888, null, false, /^2181$/],
+    [zookeeper, 3888, null, true, /^the server does not listen on port 2181$/],
+  ] as const) {
+    const local = { listeners: [{ address: '*', port: open }], localAddresses: [] };
+    const target = buildLocalServerTarget(profile, override, undefined, local, { needsListener });
+    assert.match(String('status' in target ? target.status.reason : target.port), expected);
   }
 });
 

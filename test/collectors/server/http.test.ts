@@ -185,7 +185,7 @@ for (const [title, authorization, deniedUntilSeconds, expectedSeconds] of [
     900,
     [0, 5, 15, 35, 75, 155, 315, 615, 915],
   ],
-  ['a denied request without credentials waits five minutes', null, 30, [0, 300]],
+  ['a denied request without credentials waits longer', null, 900, [0, 5, 10, 70, 970]],
 ] as const) {
   test(title, async (t) => {
     let nowSeconds = 0;

@@ -21,6 +21,13 @@ const DEFAULTS = {
   requiresSasl: false,
   /** If true, a request that needs a commit gets no reply. */
   isStalled: false,
+  isHung: false,
+  outstanding: 0,
+  hasLogCounters: false,
+  /** If true, transactions are committed, but never flushed to this server's log. */
+  isLogStalled: false,
+  queued: 0,
+  flushed: 0,
   refusesSessions: false,
   allowList: ['srvr', 'mntr', 'hash'],
   /** Replaces the response to `mntr`. */
@@ -31,11 +38,19 @@ export type ZooKeeperSettings = Partial<typeof DEFAULTS>;
 
 /** Starts a server that counts transactions and digest mismatches as ZooKeeper 3.9 does. */
 export async function startFakeZooKeeper(t: TestContext, settings: ZooKeeperSettings = {}) {
-  const server = { ...DEFAULTS, ...settings, commands: [] as string[], sessions: 0 };
+  const server = { ...DEFAULTS, ...settings, commands: [] as string[], sessions: 0, denials: 0 };
 
   function commit(): void {
     server.zxid += 1;
+    server.queued += 1;
+    if (!server.isLogStalled) server.flushed += 1;
     if (server.isDiverged && server.hasDigests) server.mismatches += 1;
+  }
+
+  function formatLogCounters(): string {
+    return server.hasLogCounters
+      ? `zk_sync_processor_request_queued\t${server.queued}\nzk_cnt_sync_processor_queue_and_flush_time_ms\t${server.flushed}\n`
+      : '';
   }
 
   function respond(command: string): string {
@@ -47,9 +62,9 @@ export async function startFakeZooKeeper(t: TestContext, settings: ZooKeeperSett
     if (command === 'mntr')
       return (
         server.mntr ??
-        `zk_version\t3.9.5\nzk_server_state\tfollower\nzk_digest_mismatches_count\t${server.formatCount(server.mismatches)}\nzk_uptime\t5\n`
+        `zk_version\t3.9.5\nzk_server_state\tfollower\nzk_digest_mismatches_count\t${server.formatCount(server.mismatches)}\nzk_outstanding_requests\t${server.outstanding}\n${formatLogCounters()}zk_uptime\t5\n`
       );
-    return `Zookeeper version: 3.9.5\nLatency min/avg/max: 0/0.0/0\nReceived: ${server.received}\nSent: 1\nConnections: 1\nOutstanding: 0\nZxid: 0x${server.zxid.toString(16)}\nMode: ${server.mode}\nNode count: 5\n`;
+    return `Zookeeper version: 3.9.5\nLatency min/avg/max: 0/0.0/0\nReceived: ${server.received}\nSent: 1\nConnections: 1\nOutstanding: ${server.outstanding}\nZxid: 0x${server.zxid.toString(16)}\nMode: ${server.mode}\nNode count: 5\n`;
   }
 
   function reply(socket: Socket, needsCommit: boolean, error = 0): void {
@@ -69,7 +84,8 @@ export async function startFakeZooKeeper(t: TestContext, settings: ZooKeeperSett
     reply(socket, !server.hasLocalSessions);
     socket.on('data', (request: Buffer) => {
       const type = request.readInt32BE(8);
-      if (!socket.writable) return;
+      if (!socket.writable || server.isHung) return;
+      if (server.requiresSasl) server.denials += 1;
       if (server.requiresSasl) reply(socket, false, ERROR_SASL_REQUIRED);
       else
         reply(socket, type === OP_MULTI || (type === OP_CLOSE_SESSION && !server.hasLocalSessions));
@@ -78,6 +94,7 @@ export async function startFakeZooKeeper(t: TestContext, settings: ZooKeeperSett
 
   const port = await serveTcp(t, (socket) =>
     socket.once('data', (first: Buffer) => {
+      if (server.isHung) return;
       if (first.length <= 5) socket.end(respond(first.toString('utf8', 0, 4)));
       else if (server.refusesSessions) socket.end();
       else serveSession(socket);
