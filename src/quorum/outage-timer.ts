@@ -73,14 +73,14 @@ function recordPeriod(
 }
 
 function areFrequent(failures: readonly Period[], nowMs: number): boolean {
-  // Without the cap, two short elections after a long outage would count as another outage.
-  const totalMs = sumDurations(failures, nowMs - REPEATED.windowMs, UNBROKEN_MS);
+  const totalMs = sumDurations(failures, nowMs - REPEATED.windowMs);
   return failures.length >= REPEATED.minFailures && totalMs >= REPEATED.minTotalMs;
 }
 
-function sumDurations(periods: readonly Period[], sinceMs: number, capMs = Infinity): number {
+/** Each period counts for at most `UNBROKEN_MS`, so that an election after a long outage does not revive it. */
+function sumDurations(periods: readonly Period[], sinceMs: number): number {
   return periods.reduce(
-    (sum, { startMs, endMs }) => sum + Math.min(endMs - Math.max(startMs, sinceMs), capMs),
+    (sum, { startMs, endMs }) => sum + Math.min(endMs - Math.max(startMs, sinceMs), UNBROKEN_MS),
     0,
   );
 }

@@ -4,11 +4,20 @@ import { holdsShards } from '../model/profile.ts';
 import type { OutageReason } from '../problems/outage-reasons.ts';
 import type { Evaluation } from './evaluation.ts';
 import { getFreshServerStatus } from './local/server-faults.ts';
-import { IDLE_OUTAGE_TIMER, type OutageTimer, updateOutageTimer } from './outage-timer.ts';
+import {
+  IDLE_OUTAGE_TIMER,
+  isOutage,
+  type OutageTimer,
+  updateOutageTimer,
+} from './outage-timer.ts';
 
-export interface Outages {
-  readonly quorum: OutageTimer;
-  readonly writes: OutageTimer;
+type Condition = 'quorum' | 'writes';
+
+export interface Outages extends Readonly<Record<Condition, OutageTimer>> {
+  /** Times both conditions together, because an outage can alternate between them. */
+  readonly either: OutageTimer;
+  /** The conditions that the report shows as an outage. */
+  readonly reported: readonly Condition[];
   /** The latest reason for blocked writes. It bridges the pauses between repeated failures. */
   readonly reason: OutageReason | null;
 }
@@ -16,6 +25,8 @@ export interface Outages {
 export const NO_OUTAGES: Outages = {
   quorum: IDLE_OUTAGE_TIMER,
   writes: IDLE_OUTAGE_TIMER,
+  either: IDLE_OUTAGE_TIMER,
+  reported: [],
   reason: null,
 };
 
@@ -31,11 +42,33 @@ export function updateOutages(
   // before the first quorum is no interruption, because every new pod of a rollout spends it.
   const isOut = blockedBy === null && evaluation.quorumStatus.inQuorum.kind === 'out';
   const isInterrupted = everInQuorum && (isQuorumLost || isOut);
-  return {
-    quorum: updateOutageTimer(outages.quorum, nowMs, isQuorumLost, isInterrupted),
-    writes: updateOutageTimer(outages.writes, nowMs, blockedBy !== null),
-    reason: blockedBy ?? outages.reason,
+  return recordConditions(outages, nowMs, { isQuorumLost, isInterrupted, blockedBy });
+}
+
+interface Conditions {
+  readonly isQuorumLost: boolean;
+  readonly isInterrupted: boolean;
+  readonly blockedBy: OutageReason | null;
+}
+
+export function recordConditions(
+  before: Outages,
+  nowMs: number,
+  { isQuorumLost, isInterrupted, blockedBy }: Conditions,
+): Outages {
+  const isFailing = isQuorumLost || blockedBy !== null;
+  const timers = {
+    quorum: updateOutageTimer(before.quorum, nowMs, isQuorumLost, isInterrupted),
+    writes: updateOutageTimer(before.writes, nowMs, blockedBy !== null),
+    either: updateOutageTimer(before.either, nowMs, isFailing),
   };
+  let reported: readonly Condition[] = (['quorum', 'writes'] as const).filter((condition) =>
+    isOutage(timers[condition]),
+  );
+  // A mixed outage keeps the condition with which it was first reported, so that it pages only once.
+  if (reported.length === 0 && isFailing && isOutage(timers.either))
+    reported = before.reported.length > 0 ? before.reported : [isQuorumLost ? 'quorum' : 'writes'];
+  return { ...timers, reported, reason: blockedBy ?? before.reason };
 }
 
 function seesNoQuorum(evaluation: Evaluation, everInQuorum: boolean): boolean {

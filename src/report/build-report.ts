@@ -42,7 +42,6 @@ import {
   countVoters,
   findMemberByAddress,
 } from '../quorum/members/resolve-members.ts';
-import { isOutage } from '../quorum/outage-timer.ts';
 import type { Outages } from '../quorum/outages.ts';
 import { buildBaseReportFields } from './base-fields.ts';
 import type { BlockedWrites } from './blocked-writes.ts';
@@ -131,8 +130,8 @@ function reportOutages({ blocked, outages }: Faults): Partial<Report['quorum']> 
   return {
     ...(blocked.reason && { writesBlocked: true, writesBlockedBy: blocked.reason }),
     ...(blocked.memberFaults.length > 0 && { writeFaults: [...blocked.memberFaults] }),
-    ...(isOutage(outages.writes) && outages.reason && { writesFailing: outages.reason }),
-    ...(isOutage(outages.quorum) && { lost: true }),
+    ...(outages.reported.includes('writes') && outages.reason && { writesFailing: outages.reason }),
+    ...(outages.reported.includes('quorum') && { lost: true }),
   };
 }
 

@@ -31,6 +31,8 @@ for (const [history, periods, changes] of [
   ['failures that are far apart', [50, 200, 50, 200, 50, 400], []],
   ['repeated failures', [40, 50, 40, 50, 40, 200], [200, 280]],
   ['a failure during the recovery', [40, 50, 40, 50, 40, 50, 5, 200], [200, 335]],
+  ['an election soon after a long failure', [115, 27, 2, 53, 2, 53, 2, 200], [60, 115]],
+  ['a short failure before a long one', [5, 10, 200, 100], [75, 215]],
   ['a long failure before two short elections', [600, 100, 5, 85, 5, 200], [60, 600]],
   ['a long failure before two slow elections', [600, 100, 30, 30, 30, 200], [60, 600, 770, 850]],
   [
@@ -48,7 +50,7 @@ for (const [history, periods, changes] of [
 test('failures are an outage once they fill more than half of three minutes', () => {
   assert.deepEqual(listChanges([55, 5, 55, 400]), [96, 175]);
   assert.deepEqual(listChanges([40, 10, 40, 10, 40, 200]), [111, 200]);
-  assert.deepEqual(listChanges([600, 30, 30, 30, 30, 200]), [60, 600, 630, 780]);
+  assert.deepEqual(listChanges([600, 30, 30, 30, 30, 200]), [60, 600, 691, 780]);
 });
 
 for (const [history, periods, changes] of [
