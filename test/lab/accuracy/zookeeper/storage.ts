@@ -80,9 +80,15 @@ export const STORAGE_SCENARIOS: Readonly<Record<string, Scenario>> = {
   },
 };
 
-export async function startWithStallableDisks(lab: Lab): Promise<Roles> {
+/** Builds the library that a server must preload for `stallDisk`, and returns its path. */
+export async function buildStallLibrary(): Promise<string> {
   const library = join(getWorkspace().directory, 'stall-fsync.so');
   await run('gcc', ['-shared', '-fPIC', join(import.meta.dirname, 'stall-fsync.c'), '-o', library]);
+  return library;
+}
+
+export async function startWithStallableDisks(lab: Lab): Promise<Roles> {
+  const library = await buildStallLibrary();
   return startZooKeeper(lab, {
     jvm: ['-Dzookeeper.forceSync=yes'],
     wrapper: ['env', `LD_PRELOAD=${library}`],
