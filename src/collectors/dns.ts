@@ -37,8 +37,6 @@ export type DnsPoller = ReturnType<typeof createDnsPoller>;
 export function createDnsPoller({ lookup, isPodMissing, clock, onFailure }: DnsPollerDependencies) {
   const received = new Map<string, DnsAnswer>();
   const pending = new Map<string, Promise<boolean>>();
-  /** When DNS last answered for each name. A lookup can take seconds, so this is later than `atMs`. */
-  const answeredAtMs = new Map<string, number>();
   /** An immutable copy of `received` for callers, or `null` if the copy is outdated. */
   let answers: DnsAnswers | null = null;
   let polledAtMs = Number.NEGATIVE_INFINITY;
@@ -63,7 +61,7 @@ export function createDnsPoller({ lookup, isPodMissing, clock, onFailure }: DnsP
     }
   }
 
-  /** Joins the name's running lookup, or starts one. Resolves to true if DNS has answered. */
+  /** Joins the name's running lookup, or starts one. Resolves to true if the name has an address. */
   function refreshName(name: string, waiting: boolean): Promise<boolean> {
     const running =
       pending.get(name) ??
@@ -71,8 +69,7 @@ export function createDnsPoller({ lookup, isPodMissing, clock, onFailure }: DnsP
         received.set(name, answer);
         answers = null;
         pending.delete(name);
-        if (answer.kind !== 'failed') answeredAtMs.set(name, clock());
-        return answer.kind !== 'failed';
+        return answer.kind === 'published';
       });
     pending.set(name, running);
     return running;
@@ -101,32 +98,12 @@ export function createDnsPoller({ lookup, isPodMissing, clock, onFailure }: DnsP
       if (names.length === 0 || !hasIntervalPassed(clock() - polledAtMs, intervalMs)) return;
       polledAtMs = clock();
       const wanted = new Set(names);
-      for (const results of [received, answeredAtMs])
-        for (const name of results.keys()) if (!wanted.has(name)) results.delete(name);
+      for (const name of received.keys()) if (!wanted.has(name)) received.delete(name);
       answers = null;
       const idle = names.filter((name) => !pending.has(name));
       await Promise.all(idle.map((name) => refreshName(name, waiting)));
     },
-    /** Returns when DNS last answered a lookup of any of these names, with an address or with NXDOMAIN. */
-    getLastAnswerMs(names: readonly string[]): number {
-      return Math.max(...names.map((name) => answeredAtMs.get(name) ?? Number.NEGATIVE_INFINITY));
-    },
-    /**
-     * Resolves when DNS answers for one of these names, or when all their lookups have failed. A name is
-     * left out if it was looked up moments ago, so that frequent calls cause no flood of queries.
-     */
-    async awaitAnswer(names: readonly string[], waiting: boolean): Promise<void> {
-      const isRecent = (atMs = Number.NEGATIVE_INFINITY): boolean =>
-        clock() - atMs < URGENT_INTERVAL_MS;
-      if (names.some((name) => isRecent(answeredAtMs.get(name)))) return;
-      const lookups = names
-        .filter((name) => !isRecent(received.get(name)?.atMs))
-        .map((name) => refreshName(name, waiting));
-      await new Promise((resolve) => {
-        for (const lookup of lookups) void lookup.then((isAnswered) => isAnswered && resolve(null));
-        void Promise.all(lookups).then(resolve);
-      });
-    },
+    refreshName,
   };
 }
 
@@ -177,6 +154,32 @@ interface FamilyResolver {
   resolve6(name: string): Promise<readonly string[]>;
 }
 
+function createOneShotResolver(): FamilyResolver {
+  return new Resolver({ timeout: DNS_QUERY_TIMEOUT_MS, tries: 1 });
+}
+
+/**
+ * Creates a function that tests whether the cluster's own DNS answers for a name. A cache such as
+ * CoreDNS with `serve_stale` repeats expired answers after its upstream has failed, but it has no answer
+ * for a name that was never asked. A name outside the cluster or in the hosts file passes untested.
+ */
+export function createDnsOriginTest(
+  identity: PodIdentity,
+  createResolver = createOneShotResolver,
+  lookupAlias: DnsLookupFunction = lookupHostAlias,
+): (name: string) => Promise<boolean> {
+  return async (name) => {
+    const absolute = toAbsoluteDnsName(name, identity);
+    if (absolute === null || (await lookupAlias(name)).length > 0) return true;
+    return await createResolver()
+      .resolve4(absolute.replace(/^[^.]+/, `quorum-probe-${Math.random().toString(36).slice(2)}`))
+      .then(
+        () => true,
+        (error: unknown) => isNotFound(error) || getErrorCode(error) === 'ENODATA',
+      );
+  };
+}
+
 /**
  * Creates a function that uses DNS to check whether a pod of this StatefulSet is missing. The
  * function avoids `getaddrinfo`, which also reports some DNS failures as "not found".
@@ -186,7 +189,7 @@ interface FamilyResolver {
  */
 export function createMissingPodCheck(
   identity: PodIdentity,
-  createResolver = (): FamilyResolver => new Resolver({ timeout: DNS_QUERY_TIMEOUT_MS, tries: 1 }),
+  createResolver = createOneShotResolver,
   lookupAlias: DnsLookupFunction = lookupHostAlias,
 ): (name: string) => Promise<boolean> {
   return async (name) => {

@@ -9,6 +9,7 @@ import {
   isNotServingExplained,
   SYMPTOMS_HEADING,
 } from '../problems/finding-groups.ts';
+import { OUTAGE_REASON_DESCRIPTIONS } from '../problems/outage-reasons.ts';
 import { replaceControlCharacters } from '../util/terminal.ts';
 
 /** Responses echo the values of `?exclude`, so their length and number are limited. */
@@ -86,12 +87,17 @@ function checkReadiness(view: SidecarStateReader, watched: MonitoredTargets): He
 }
 
 function checkHealth(report: Report, watched: MonitoredTargets): HealthResult {
-  const passed = report.verdict === 'healthy' || report.verdict === 'degraded';
+  const { verdict, quorum } = report;
+  const passed = (verdict === 'healthy' || verdict === 'degraded') && !quorum.writesBlocked;
   return {
     endpoint: 'healthz',
     passed,
     checks: listHealthChecks(report, watched),
-    reason: formatPrimaryFinding(report.findings),
+    reason:
+      formatPrimaryFinding(report.findings) ??
+      (quorum.writesBlockedBy
+        ? `writes fail, because ${OUTAGE_REASON_DESCRIPTIONS[quorum.writesBlockedBy]}`
+        : null),
     ...describeConsequences(report),
   };
 }

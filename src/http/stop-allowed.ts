@@ -74,7 +74,7 @@ export function createStopAllowedHandler(handler: StopRequestHandler): RequestHa
       response.status(400).type('text/plain').send(text);
       return;
     }
-    if (waitMs === 0 || request.method === 'HEAD') sendDecision(response, await handler.decide());
+    if (waitMs === 0 || request.method === 'HEAD') sendDryRun(response, await handler.decide());
     else hold(request, response, waitMs);
   };
 }
@@ -115,13 +115,21 @@ function parseWaitMs(value: unknown): number | null {
   return waitMs <= MAX_WAIT_MS ? waitMs : null;
 }
 
-function sendDecision(response: Response, answer: StopAnswer): void {
-  response.status(answer.kind === 'allowed' ? 200 : 503);
+/**
+ * A waiting hook also lets go where waiting cannot help. That is no approval, so a dry run fails for every
+ * release except these, which show that the stop cannot affect the quorum.
+ */
+const HARMLESS_RELEASES: readonly StopAnswer['release'][] = [null, 'not-running', 'no-vote'];
+
+function sendDryRun(response: Response, answer: StopAnswer): void {
+  const isUnproven = answer.kind === 'allowed' && !HARMLESS_RELEASES.includes(answer.release);
+  sendDecision(response, answer, isUnproven ? 'not safe' : answer.kind);
+}
+
+function sendDecision(response: Response, answer: StopAnswer, result: string = answer.kind): void {
+  response.status(result === 'allowed' ? 200 : 503);
   if (hasJsonParameter(response.req)) response.json(formatStopAnswer(answer));
-  else
-    response
-      .type('text/plain')
-      .send(`${answer.kind}: ${replaceControlCharacters(answer.reason)}\n`);
+  else response.type('text/plain').send(`${result}: ${replaceControlCharacters(answer.reason)}\n`);
 }
 
 /** Returns the body of a response with `format=json`. */

@@ -36,6 +36,7 @@ import type { Evaluation } from '../quorum/evaluation.ts';
 import { evaluateCoordinatorHeartbeats } from '../quorum/local/coordinator-heartbeats.ts';
 import { toInQuorumFlag } from '../quorum/local/in-quorum.ts';
 import type { QuorumStatus } from '../quorum/local/quorum-status.ts';
+import { mayHaveLostShard } from '../quorum/local/unread-shards.ts';
 import { describeMembersForPeers } from '../quorum/members/leader-members.ts';
 import {
   countObservers,
@@ -65,15 +66,16 @@ export function buildReport(evaluation: Evaluation, faults: Faults): Report {
   const { observation, settings, sockets, quorumStatus, readiness } = evaluation;
   const { findings } = faults;
   const checks = runChecks(evaluation, findings);
+  const isInDoubt = mayHaveLostShard(evaluation);
   return {
     ...buildBaseReportFields(observation, settings),
     member: { name: settings.podName, addresses: sockets.podAddresses.slice(0, MAX_ADDRESSES) },
     role: quorumStatus.role,
-    inQuorum: toInQuorumFlag(quorumStatus.inQuorum),
+    inQuorum: isInDoubt ? null : toInQuorumFlag(quorumStatus.inQuorum),
     ready: readiness.kind === 'ready',
     readiness: reportReadiness(readiness, observation, checks, findings),
     bootstrap: getReadinessOverride(readiness) !== null,
-    verdict: decideVerdict(quorumStatus, readiness, checks, findings),
+    verdict: isInDoubt ? 'unknown' : decideVerdict(quorumStatus, readiness, checks, findings),
     quorum: { ...reportQuorum(evaluation, findings), ...reportOutages(faults) },
     checks,
     findings,
@@ -91,7 +93,6 @@ function decideVerdict(
   checks: Report['checks'],
   findings: Report['findings'],
 ): Verdict {
-  if (getReadinessOverride(readiness) !== null) return 'degraded';
   if (readiness.kind === 'unknown' || quorumStatus.inQuorum.kind === 'unknown') return 'unknown';
   if (quorumStatus.inQuorum.kind === 'out') return 'broken';
   const hasProblem =

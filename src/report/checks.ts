@@ -23,6 +23,7 @@ import {
 } from '../quorum/local/in-quorum.ts';
 import type { QuorumStatus } from '../quorum/local/quorum-status.ts';
 import { getFreshServerStatus } from '../quorum/local/server-faults.ts';
+import { mayHaveLostShard, UNREAD_SHARDS_REASON } from '../quorum/local/unread-shards.ts';
 import { mustListenOnPort } from '../quorum/members/resolve-members.ts';
 import { countPeersWithOpenConnections } from './findings/peer-facts.ts';
 import {
@@ -157,9 +158,12 @@ const FAULT_REASONS: Readonly<Partial<Record<ServerFault, string>>> = {
  * Checks that the local server is serving and is not hung, syncing or unable to commit. Separate
  * checks report closed ports.
  */
-function checkServer({ quorumStatus: { fault }, observation, settings }: Evaluation): Result {
+function checkServer(evaluation: Evaluation): Result {
+  const { quorumStatus, observation, settings } = evaluation;
+  const { fault } = quorumStatus;
   const failure = fault && FAULT_REASONS[fault];
   if (failure) return ['fail', failure];
+  if (mayHaveLostShard(evaluation)) return ['unknown', UNREAD_SHARDS_REASON];
   const status = getFreshServerStatus(observation)?.status;
   if (observation.asked.server === null && settings.profile.status === undefined)
     return ['pass', `${NOT_APPLICABLE_REASON_PREFIX}: the profile defines no status request`];

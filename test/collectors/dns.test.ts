@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import {
   createClusterDnsLookup,
+  createDnsOriginTest,
   createDnsPoller,
   createMissingPodCheck,
   type DnsPoller,
@@ -329,4 +330,25 @@ test('only pods of the same StatefulSet without a host alias can be missing', as
   assert.equal(await isMissing('ZK-12.zk.data'), true);
   assert.equal(await isMissing('zk-1.zk.data.svc.cluster.local.'), true);
   assert.equal(await createCheck(IPV4, NXDOMAIN, ['10.0.0.2'])('zk-1.zk'), false);
+});
+
+test('an address counts as current only if DNS also answers for a name that no cache knows', async () => {
+  const queries: string[] = [];
+  const testWith = (code: string, name = 'zk-1.zk', aliases: readonly Address[] = []) => {
+    const resolve4 = (query: string) => {
+      queries.push(query);
+      return Promise.reject(Object.assign(new Error(code), { code }));
+    };
+    const createResolver = () => ({ resolve4, resolve6: resolve4 });
+    return createDnsOriginTest(IDENTITY, createResolver, async () => aliases)(name);
+  };
+  assert.equal(await testWith('ENOTFOUND'), true);
+  assert.equal(await testWith('ESERVFAIL'), false);
+  assert.equal(await testWith('ETIMEOUT'), false);
+  assert.equal(new Set(queries).size, 3);
+  for (const query of queries)
+    assert.match(query, /^quorum-probe-\w+\.zk\.data\.svc\.cluster\.local\.$/);
+  assert.equal(await testWith('ETIMEOUT', 'zk-1.example.com'), true);
+  assert.equal(await testWith('ETIMEOUT', 'zk-1.zk', ['10.0.0.2']), true);
+  assert.equal(queries.length, 3);
 });

@@ -149,6 +149,19 @@ test('health follows the verdict', async (t) => {
   );
 });
 
+test('/healthz fails while writes are blocked, although the member stays ready', async (t) => {
+  const { quorum } = createLeaderReport();
+  const report = createLeaderReport({
+    verdict: 'degraded',
+    quorum: { ...quorum, writesBlocked: true, writesBlockedBy: 'database-full' },
+  });
+  const { get } = await serve(t, createFakeView(report));
+  const { status, body } = await get('/healthz');
+  assert.equal(status, 503);
+  assert.match(body, /^writes fail, because the database has reached its quota/);
+  assert.equal((await get('/readyz')).status, 200);
+});
+
 test('a single check passes or warns with 200, else 503, and an unknown name is 404', async (t) => {
   const checks = [
     createCheck('client-port'),

@@ -182,3 +182,32 @@ test('the JSON response tells a safe stop from a release, with the same status c
     await waitUntil(() => waits().length === 0);
   }
 });
+
+test('a dry run answers 200 only if the stop is safe or cannot matter, but a hook still lets go', async (t) => {
+  const { all, get, waits, answer } = await startServer(t);
+  const harmless = [null, 'not-running', 'no-vote'] as const;
+  const others = [
+    'not-in-cluster',
+    'indispensable',
+    'no-quorum',
+    'unconfirmed',
+    'unknown',
+  ] as const;
+  for (const release of [...harmless, ...others]) {
+    const isHarmless = harmless.some((one) => one === release);
+    all.decide = async () => ({ kind: 'allowed', reason: 'a reason', release, checks: [] });
+    const { status, body } = await get('/stop-allowed');
+    assert.deepEqual(
+      [status, body],
+      isHarmless ? [200, 'allowed: a reason\n'] : [503, 'not safe: a reason\n'],
+    );
+    const json = await get('/stop-allowed?format=json');
+    assert.equal(json.status, status);
+    assert.equal(JSON.parse(json.body).release, release);
+    const hook = get('/stop-allowed?wait=60s');
+    await waitUntil(() => waits().length === 1);
+    answer('allowed', 'a reason', release);
+    assert.equal((await hook).status, 200);
+    await waitUntil(() => waits().length === 0);
+  }
+});

@@ -12,7 +12,7 @@ function listChanges(phases: readonly Phase[]): string[] {
     const next = recordConditions(outages, second * 1_000, {
       isQuorumLost: state === 'lost',
       isInterrupted: state === 'lost',
-      blockedBy: state === 'blocked' ? 'primary-down' : null,
+      blockedBy: state === 'blocked' ? 'no-primary' : null,
     });
     if (next.reported.join() !== outages.reported.join())
       changes.push(`${next.reported.join() || 'none'} at ${second}`);

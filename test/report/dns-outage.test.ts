@@ -31,7 +31,7 @@ const WORKING: Dns = () => ({});
 const REJECTING: Dns = () => ({ code: 'EAI_AGAIN' });
 const DROPPING: Dns = () => ({ code: 'EAI_AGAIN', afterMs: 10_000 });
 
-function startMember({ peerNames = PEER_NAMES, portTestMs = 0 } = {}) {
+function startMember({ peerNames = PEER_NAMES, portTestMs = 0, isCacheStale = false } = {}) {
   let nowMs = 0;
   let dns = WORKING;
   let timers: { readonly atMs: number; readonly work: () => void }[] = [];
@@ -68,11 +68,12 @@ function startMember({ peerNames = PEER_NAMES, portTestMs = 0 } = {}) {
             canTestMesh: () => true,
           },
     dnsCheck: createDnsCheck({
-      ...poller,
+      answers: poller.answers,
       clock,
       schedule,
       listNames: () => peerNames,
-      awaitAnswer: (names) => poller.awaitAnswer(names, false),
+      lookUp: (name) => poller.refreshName(name, false),
+      isFromOrigin: async () => !isCacheStale,
     }),
     refreshEnvoy: () => Promise.resolve(),
     listOpenPorts: () => [],
@@ -190,7 +191,6 @@ const HARMLESS: readonly (readonly [string, () => Dns])[] = [
     'the name of one replaced pod is missing',
     () => (name) => (name === 'two.hs' ? { code: 'ENOTFOUND' } : {}),
   ],
-  ['all names are missing', () => () => ({ code: 'ENOTFOUND' })],
   [
     'the lookups of one name keep failing',
     () => (name) => (name === 'two.hs' ? REJECTING(name) : {}),
@@ -205,6 +205,22 @@ for (const [situation, createDns] of HARMLESS) {
     await member.run(0, dns);
     assert.equal(getDnsCheck(await member.askStop()), 'passed');
     assert.ok((await member.run(90, dns)).every(isHealthy));
+  });
+}
+
+for (const [situation, dns, options] of [
+  ['no name exists', () => ({ code: 'ENOTFOUND' }), {}],
+  ['every lookup has just begun to fail', REJECTING, {}],
+  ['a cache serves expired answers', WORKING, { isCacheStale: true }],
+] as const) {
+  test(`a stop is held if ${situation}`, async () => {
+    const member = startMember(options);
+    await member.run(30, WORKING);
+    await member.askStop();
+    await member.run(2, dns);
+    const answer = await member.askStop();
+    assert.equal(answer.kind, 'held');
+    assert.notEqual(getDnsCheck(answer), 'passed');
   });
 }
 

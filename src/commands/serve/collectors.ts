@@ -12,6 +12,7 @@ import { createDnsCheck, type DnsCheck } from '../../agent/stop/dns-check.ts';
 import type { CertificateWatcherDependencies } from '../../collectors/certificate.ts';
 import {
   createClusterDnsLookup,
+  createDnsOriginTest,
   createDnsPoller,
   createMissingPodCheck,
 } from '../../collectors/dns.ts';
@@ -221,11 +222,12 @@ export async function createCollectors(
       pollers.refreshServer();
     },
     dnsCheck: createDnsCheck({
-      ...names,
+      answers: names.answers,
       clock,
       schedule,
       listNames: () => listPeerHostNames(podName, getMembership()),
-      awaitAnswer: (peers) => names.awaitAnswer(peers, isWaiting()),
+      lookUp: (name) => names.refreshName(name, isWaiting()),
+      isFromOrigin: createDnsOriginTest(identity),
     }),
     getQueryResults: pollers.getResults,
     listOtherMembers: () => listOtherMembers(podName, getMembership()),

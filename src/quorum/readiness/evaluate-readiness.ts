@@ -235,7 +235,8 @@ function toMissingPodInput(input: ReadinessInput, everInQuorum: boolean): Missin
   const { podManagementPolicy } = settings;
   const { nowMs } = observation;
   const lacksShardPod = doesLostShardNeedPod(input, members);
-  return { podManagementPolicy, siblings, majority, lacksShardPod, everInQuorum, nowMs };
+  const name = members.find(({ self }) => self)?.name ?? settings.podName;
+  return { name, podManagementPolicy, siblings, majority, lacksShardPod, everInQuorum, nowMs };
 }
 
 /**

@@ -12,6 +12,7 @@
  * Only NXDOMAIN shows that a pod is missing. A timeout or SERVFAIL does not, because a partitioned
  * member gets those results for pods that exist.
  */
+import { compareNames } from '../../model/member-names.ts';
 import type { DnsAnswer } from '../../model/names.ts';
 import type { PodManagementPolicy } from '../../model/settings.ts';
 
@@ -29,6 +30,8 @@ interface SiblingPod {
 }
 
 export interface MissingPodInput {
+  /** The local member's name, in the same form as the names of its siblings. */
+  readonly name: string;
   readonly podManagementPolicy?: PodManagementPolicy | undefined;
   readonly siblings: readonly SiblingPod[];
   /** The number of votes that a quorum needs, or `null` if it is unknown. */
@@ -114,16 +117,18 @@ export function findMissingPodBlockedByReadiness(
     const sinceMs = getMissingSinceMs(pod, nowMs);
     return sinceMs === null ? [] : [{ ...pod, sinceMs }];
   });
+  // The controller creates a pod with a lower ordinal whether or not this one is ready.
+  const later = missing.filter(({ name }) => compareNames(name, input.name) > 0);
   // The pod may be in `ignoredPods`, because the members stay ready until they detect the loss.
   if (input.lacksShardPod !== undefined)
-    return input.lacksShardPod ? (missing[0]?.name ?? null) : null;
+    return input.lacksShardPod ? (later[0]?.name ?? null) : null;
   const otherVoters = countVoters(siblings) - countVoters(missing);
   // No timeout applies if too few pods exist to form a quorum, because there is then no quorum that
   // a wrongly ready pod could endanger.
-  if (majority !== null && otherVoters + 1 < majority) return missing[0]?.name ?? null;
+  if (majority !== null && otherVoters + 1 < majority) return later[0]?.name ?? null;
   const timeoutMs = chooseTimeoutMs(input, majority !== null && otherVoters < majority);
   const ignored = new Set(state.ignoredPods);
-  const awaited = missing.find(
+  const awaited = later.find(
     ({ name, sinceMs }) => !ignored.has(name) && nowMs - sinceMs < timeoutMs,
   );
   return awaited?.name ?? null;

@@ -131,7 +131,7 @@ function checkDns({ facts: { dns }, self }: Stop): OptionalOutcome {
   const reason =
     dns === 'failed'
       ? 'the DNS lookups of all other members fail, so a restarted server could not rejoin'
-      : "DNS has not answered a recent lookup of the other members' names";
+      : 'DNS has not given a current address for any other member';
   // A member without a vote has nothing to lose, and a new pod on another node may be its repair.
   if (self?.vote === 'none') return leaveCheckUnknown('not-covered', reason, risk);
   return dns === 'failed' ? failCheck(reason, risk) : leaveCheckUnknown('pending', reason, risk);

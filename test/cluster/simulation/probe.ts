@@ -73,7 +73,14 @@ export function createProbe(
       const siblings = members
         .filter((member) => member !== self)
         .map((member) => observeSibling(member, nowMs));
-      const input = { podManagementPolicy, siblings, majority, everInQuorum, nowMs };
+      const input = {
+        name: getPodName(self),
+        podManagementPolicy,
+        siblings,
+        majority,
+        everInQuorum,
+        nowMs,
+      };
       state = updateMissingPodState(state, input, inQuorum);
       if (inQuorum) return true;
       return (

@@ -28,7 +28,7 @@ function findAt(nowMs: number, everInQuorum: boolean, ...states: readonly PodSta
   const voters = siblings.filter(({ isVoter }) => isVoter).length + 1;
   const majority = Math.floor(voters / 2) + 1;
   return findMissingPodBlockedByReadiness(
-    { siblings, majority, everInQuorum, nowMs },
+    { name: 'zk-0', siblings, majority, everInQuorum, nowMs },
     INITIAL_MISSING_POD_STATE,
   );
 }
@@ -62,6 +62,30 @@ test('the rule does not apply if no pod is missing', () => {
   assert.equal(findAt(MINUTE, false), null);
 });
 
+test('only the pods below a missing ordinal are ready, because the controller waits for no other', () => {
+  const dns = { ...unpublished(MINUTE, 0), deniedSinceMs: 0 };
+  const findFor = (name: string, ...missing: string[]) =>
+    findMissingPodBlockedByReadiness(
+      {
+        name,
+        siblings: missing.map((one) => ({
+          name: one,
+          isVoter: true,
+          dns,
+          isReachable: false,
+          inQuorum: null,
+        })),
+        majority: 2,
+        everInQuorum: true,
+        nowMs: MINUTE,
+      },
+      INITIAL_MISSING_POD_STATE,
+    );
+  assert.equal(findFor('zk-2', 'zk-0', 'zk-1'), null);
+  assert.equal(findFor('zk-1', 'zk-0', 'zk-2'), 'zk-2');
+  assert.equal(findFor('zk-9.zk', 'zk-8.zk', 'zk-10.zk'), 'zk-10.zk');
+});
+
 test('a member that a lost shard has stopped waits for a missing pod that it had ignored', () => {
   const nowMs = 60 * MINUTE;
   const peer = { name: 'db-1', isVoter: true, dns: null, isReachable: true, inQuorum: false };
@@ -69,11 +93,20 @@ test('a member that a lost shard has stopped waits for a missing pod that it had
   const siblings = [peer, { ...peer, name: 'db-2', dns, isReachable: false, inQuorum: null }];
   const find = (changes: Partial<MissingPodInput>) =>
     findMissingPodBlockedByReadiness(
-      { siblings, majority: 2, lacksShardPod: true, everInQuorum: true, nowMs, ...changes },
+      {
+        name: 'db-0',
+        siblings,
+        majority: 2,
+        lacksShardPod: true,
+        everInQuorum: true,
+        nowMs,
+        ...changes,
+      },
       { readySinceMs: null, ignoredPods: ['db-2'] },
     );
   assert.equal(find({}), 'db-2');
   assert.equal(find({ lacksShardPod: false }), null);
+  assert.equal(find({ name: 'db-3' }), null);
   assert.equal(find({ podManagementPolicy: 'Parallel' }), null);
   assert.equal(find({ siblings: [peer, { ...peer, name: 'db-2', isReachable: false }] }), null);
 });
