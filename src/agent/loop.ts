@@ -87,6 +87,10 @@ export interface AgentDependencies extends SocketPollerDependencies {
   readonly schedule: (work: () => void, afterMs: number) => void;
   /** Says why the file in `--members-file` cannot be read yet. It is set only while the sidecar waits for that file. */
   readonly describeMissingMembersFile?: (() => string | undefined) | undefined;
+  /** Says why the profile may not fit a server with these listeners. It is set only if the user has named no profile. */
+  readonly describeUnknownSystem?:
+    | ((listeners: readonly Socket[]) => string | undefined)
+    | undefined;
 }
 
 export interface Agent extends SidecarStateReader {
@@ -154,7 +158,13 @@ export function createAgent(
       isHealthy: published.ready && published.verdict === 'healthy',
     });
     if (observation === null) return;
-    const assessment = assessMemberHealth(observation, evaluatorState, settings);
+    const unknownSystem = observation.table
+      ? deps.describeUnknownSystem?.(observation.table.listeners)
+      : undefined;
+    const assessment = assessMemberHealth(observation, evaluatorState, {
+      ...settings,
+      unknownSystem,
+    });
     const isFirst = observation.scan.reason === 'start';
     needsConfirmation = !needsConfirmation && (isFirst || isWorse(assessment.report, published));
     rescan = assessment.rescan;

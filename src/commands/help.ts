@@ -211,26 +211,26 @@ function generateValueCases(): string {
       .filter((option) => isDocumented(option) && option.type.form !== null)
       .map((option) => {
         const letter = option.short === undefined ? '' : `|${command}:-${option.short}`;
-        return `    ${command}:--${option.name}${letter}) ${generateValueAction(command, option)} ;;`;
+        return `    ${command}:--${option.name}${letter}) ${generateValueAction(option)} ;;`;
       }),
   );
   return cases.join('\n');
 }
 
-function generateValueAction(command: Command, option: Option): string {
+function generateValueAction(option: Option): string {
   // If there are no words, the shell completes file names because of `complete -o default`.
   if (/^(?:FILE|DIR)\b/.test(option.type.form ?? '')) return 'words=';
   const words =
     option.name === 'namespace'
       ? '$(_quorum_probe_namespaces)'
-      : listOptionChoices(command, option).join(' ');
+      : listOptionChoices(option).join(' ');
   // In a list, only the text after the last comma is completed.
   const prefix = option.type.shape === 'list' ? `; prefix=\${cur%"\${cur##*,}"}` : '';
   return `words="${words}"${prefix}; compopt +o default 2>/dev/null`;
 }
 
-function listOptionChoices(command: Command, { name, type }: Option): readonly string[] {
-  if (name === 'show' || (name === 'profile' && command === 'serve')) return [...PROFILES.keys()];
+function listOptionChoices({ name, type }: Option): readonly string[] {
+  if (name === 'show') return [...PROFILES.keys()];
   if (name === 'profile') return [AUTO_DETECT_PROFILE, ...PROFILES.keys()];
   return type.choices ?? [];
 }

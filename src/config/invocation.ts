@@ -9,6 +9,7 @@ import {
   EXPLAIN_PROFILE_FILE_OPTION,
   INPUT_SOURCE_OPTIONS,
   type Option,
+  POD_OPTIONS,
   type ServeOrScanCommandName,
   SHOW_PROFILE_OPTION,
 } from './options.ts';
@@ -20,6 +21,7 @@ import {
   resolveServeCommandSettings,
   type ScanCommandSettings,
   type ServeCommandSettings,
+  type Settings,
 } from './settings.ts';
 import {
   adviseOnExtraArgument,
@@ -32,7 +34,7 @@ import {
   resolveExclusiveOptions,
 } from './sources.ts';
 import { describeErrorCode, formatTypoSuggestion, quote, UsageError } from './usage-error.ts';
-import { AUTO_DETECT_PROFILE } from './values.ts';
+import { AUTO_DETECT_PROFILE, getBuiltInProfile } from './values.ts';
 
 /** The command to run, with all its settings resolved. */
 export type ParsedCliCommand =
@@ -168,26 +170,38 @@ async function resolveAgentCommand(
     ENSEMBLE_OPTIONS.profileFile,
   ]);
   const system = parseOption(settings, ENSEMBLE_OPTIONS.profile);
-  if (system === AUTO_DETECT_PROFILE) {
-    if (command === 'scan')
-      return { kind: 'scan-auto', settings: resolveProfileDetectionSettings(settings, inputs) };
-    throw new UsageError(
-      `${describeOptionSource(settings, ENSEMBLE_OPTIONS.profile)}: serve does not support auto, because the sidecar must export metrics before the server opens the ports that would identify it; specify a profile, such as ${DEFAULT_PROFILE}`,
-    );
-  }
+  if (system === AUTO_DETECT_PROFILE && command === 'scan')
+    return { kind: 'scan-auto', settings: resolveProfileDetectionSettings(settings, inputs) };
   const ownProfile = await readOptionFile(
     settings,
     ENSEMBLE_OPTIONS.profileFile,
     inputs,
     parseProfileFile,
   );
-  const profile = ownProfile ?? system;
+  const named = ownProfile ?? (system === AUTO_DETECT_PROFILE ? null : system);
+  const profile = named ?? getBuiltInProfile(DEFAULT_PROFILE);
+  // The names of ports and the format of a members file belong to one system.
+  const isOpen =
+    named === null &&
+    ![POD_OPTIONS.ports, ENSEMBLE_OPTIONS.membersFile].some(({ name }) => settings.has(name));
+  const complete = <Command extends Settings>(resolved: Command, by?: string): Command => ({
+    ...resolved,
+    ...(by !== undefined && { evaluation: { ...resolved.evaluation, profileBy: by } }),
+    ignored: [...ignored, ...resolved.ignored],
+  });
   if (command === 'serve') {
-    const serve = resolveServeCommandSettings(settings, inputs, profile);
-    return { kind: 'serve', settings: { ...serve, ignored: [...ignored, ...serve.ignored] } };
+    const resolveForSystem = (found: Profile, by?: string) =>
+      complete(resolveServeCommandSettings(settings, inputs, found), by);
+    return {
+      kind: 'serve',
+      settings: { ...resolveForSystem(profile), ...(isOpen && { resolveForSystem }) },
+    };
   }
-  const scan = resolveScanCommandSettings(settings, inputs, profile);
-  return { kind: 'scan', settings: { ...scan, ignored: [...ignored, ...scan.ignored] } };
+  const resolveForSystem = (found: Profile, by?: string) =>
+    complete(resolveScanCommandSettings(settings, inputs, found), by);
+  const scan = resolveForSystem(profile);
+  const isLive = scan.source.kind === 'proc' && scan.source.live;
+  return { kind: 'scan', settings: { ...scan, ...(isOpen && isLive && { resolveForSystem }) } };
 }
 
 async function parseProfileFile(path: string, text: string): Promise<Profile> {

@@ -108,6 +108,14 @@ function defineFlag(name: string, more: Omit<OptionDetails, 'default'>) {
 const KNOWN_MESHES = MESH_KINDS.filter((kind) => kind !== 'unknown');
 const SOCKET_SOURCES: readonly SocketSourceName[] = ['auto', 'proc', 'netlink'];
 const QUERY_SOURCES: readonly StatusQueryTarget[] = ['server', 'srvr', 'envoy', 'peers'];
+/** These requests stay inside the pod. */
+export const DEFAULT_QUERY_SOURCES: readonly StatusQueryTarget[] = ['server', 'envoy'];
+const SOURCE_LIST = createEnumListOptionType(QUERY_SOURCES);
+const SOURCES_OR_NONE: typeof SOURCE_LIST = {
+  ...SOURCE_LIST,
+  choices: [...QUERY_SOURCES, 'none'],
+  parse: (text) => (text.trim() === 'none' ? [] : SOURCE_LIST.parse(text)),
+};
 const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'silent'] as const;
 
 const YES_OR_NO = createBooleanOptionType('yes', 'no');
@@ -173,10 +181,9 @@ export const INPUT_SOURCE_OPTIONS = {
 
 export const ENSEMBLE_OPTIONS = {
   profile: defineOption('profile', profileOrAutoOptionType, {
-    default: DEFAULT_PROFILE,
-    help: 'The clustered system to monitor. Run "quorum-probe profiles" for the supported names.',
+    help: `The clustered system to monitor. Run "quorum-probe profiles" for the supported names. By default, the listening ports identify it. With --ports, --members-file or saved input, the default is ${DEFAULT_PROFILE}.`,
     helpByCommand: {
-      scan: 'The scan command also accepts auto, which detects the system from the listening ports and fails if they are ambiguous.',
+      scan: 'The scan command detects the system in saved input too if the value is auto.',
     },
   }),
   profileFile: defineOption('profile-file', createStringOptionType('FILE'), {
@@ -257,10 +264,10 @@ export const READINESS_OPTIONS = {
 };
 
 export const STATUS_QUERY_OPTIONS = {
-  ask: defineOption('ask', createEnumListOptionType(QUERY_SOURCES), {
-    help: `The status sources to query over the network in addition to reading the socket table: ${QUERY_SOURCES.join(', ')}. By default none is queried.`,
+  ask: defineOption('ask', SOURCES_OR_NONE, {
+    help: `The status sources to query in addition to reading the socket table: ${QUERY_SOURCES.join(', ')}, or none. The default is ${DEFAULT_QUERY_SOURCES.join(',')}, whose requests stay inside the pod.`,
   }),
-  alsoAsk: defineOption('also-ask', createEnumListOptionType(QUERY_SOURCES), {
+  alsoAsk: defineOption('also-ask', SOURCE_LIST, {
     help: 'Status sources to query in addition to those of --ask. A manifest can use this option to enable a source without replacing the list in a configuration file.',
   }),
   serverClientConfig: defineOption('server-client-config', createStringOptionType('FILE'), {

@@ -14,6 +14,7 @@ import { isLoopback } from '../model/socket.ts';
 import { overridePorts, type PortOverride } from '../profiles/index.ts';
 import { parsePodIdentity, resolveEnsemble } from './ensemble.ts';
 import {
+  DEFAULT_QUERY_SOURCES,
   ENSEMBLE_OPTIONS,
   INPUT_SOURCE_OPTIONS,
   type Option,
@@ -60,7 +61,7 @@ export interface Settings
   readonly socketSource: SocketSourceName;
   /**
    * The components that `--ask` allows quorum-probe to query: the local server, the mesh proxy or
-   * the other members' sidecars. The list is empty by default.
+   * the other members' sidecars. The list is empty with `--ask none`.
    */
   readonly ask: readonly StatusQueryTarget[];
   /** True if the user set `--envoy-admin`, even to its default value. */
@@ -69,14 +70,25 @@ export interface Settings
   readonly ignored: readonly string[];
 }
 
-export interface ServeCommandSettings extends Settings {
+interface Recognizable<Command> {
+  /**
+   * Present if no setting names or implies the system, so that the listening ports must identify it. It
+   * returns the settings for that system. `by` describes the evidence.
+   */
+  readonly resolveForSystem?: (profile: Profile, by: string) => Command;
+}
+
+export interface ServeCommandSettings extends Settings, Recognizable<ServeCommandSettings> {
   /** The root of the proc file system, `/proc` outside of tests. */
   readonly procRoot: string;
   /** The PEM file with the server's certificate chain, or `null` if none is configured. */
   readonly certificateFile: string | null;
 }
 
-export interface ScanCommandSettings extends Settings, OptionValues<typeof OUTPUT_OPTIONS> {
+export interface ScanCommandSettings
+  extends Settings,
+    OptionValues<typeof OUTPUT_OPTIONS>,
+    Recognizable<ScanCommandSettings> {
   readonly source: ScanInputSource;
   /** True if the user has chosen no profile. */
   readonly isDefaultProfile: boolean;
@@ -238,8 +250,9 @@ function resolveSharedSettings(
     withErrorContext(describeOptionSource(settings, POD_OPTIONS.ports), () =>
       validatePortOverrides(profile, ports),
     );
-  const { ask, alsoAsk, serverClientConfig } = parseOptions(settings, STATUS_QUERY_OPTIONS);
-  const isServerDefault = alsoAsk?.includes('server') === true && !ask?.includes('server');
+  const { ask, serverClientConfig } = parseOptions(settings, STATUS_QUERY_OPTIONS);
+  const queries = resolveQueries(settings, profile);
+  const isServerDefault = queries.ask.includes('server') && !ask?.includes('server');
   const listeners = resolveListeners(settings);
   return {
     evaluation: {
@@ -263,7 +276,7 @@ function resolveSharedSettings(
     scan: resolveScanSettings(settings),
     socketSource: parseOption(settings, INPUT_SOURCE_OPTIONS.socketSource),
     ...listeners,
-    ...resolveQueries(settings, profile),
+    ...queries,
     isEnvoyAdminGiven: settings.has(STATUS_QUERY_OPTIONS.envoyAdmin.name),
   };
 }
@@ -288,12 +301,18 @@ function resolveListeners(settings: RawSettings): OptionValues<typeof SERVE_OPTI
 
 /**
  * Parses `--ask` and the related query options. If the monitored system does not support `--ask
- * srvr`, the value is ignored with a warning. An error would break released Kustomize components,
- * which pass `--ask srvr` for every system.
+ * srvr`, the value is ignored with a warning. An error would break stored manifests, which pass
+ * `--ask srvr` for every system.
  */
 function resolveQueries(settings: RawSettings, { name, ownWord }: Profile) {
   const { alsoAsk, ...values } = parseOptions(settings, STATUS_QUERY_OPTIONS);
-  const given = [...new Set([...(values.ask ?? []), ...(alsoAsk ?? [])])];
+  // The servers behind another socket table do not listen on this host's loopback address.
+  const isLive = isLocalProcfsPath(
+    normalizeDirectory(parseOption(settings, INPUT_SOURCE_OPTIONS.proc)),
+  );
+  const given = [
+    ...new Set([...(values.ask ?? (isLive ? DEFAULT_QUERY_SOURCES : [])), ...(alsoAsk ?? [])]),
+  ];
   if (ownWord !== null || !given.includes('srvr')) return { ...values, ask: given, ignored: [] };
   const option = STATUS_QUERY_OPTIONS[values.ask?.includes('srvr') ? 'ask' : 'alsoAsk'];
   const why = `srvr is ignored, because ${name} servers do not support that status command`;

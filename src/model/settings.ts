@@ -126,7 +126,7 @@ export interface EvaluationSettings {
   /** True if the pod's manifests enable TLS between the members. */
   readonly hasQuorumTls?: boolean | undefined;
   /**
-   * True if the server is queried only because of `--also-ask`, which the manifests set by default, and no login is
+   * True if the server is queried only by default or through `--also-ask`, and no login is
    * configured. A denied request is then only a note, because the user has not asked for it.
    */
   readonly isStatusOptional?: boolean;
@@ -134,6 +134,8 @@ export interface EvaluationSettings {
   readonly hasMembersFile?: boolean;
   /** Says why the members file cannot be used yet. Nothing is evaluated until it can. */
   readonly missingMembersFile?: string | undefined;
+  /** Says why the listening ports identify no system. Nothing is evaluated until they do. */
+  readonly unknownSystem?: string | undefined;
   readonly service: ServiceName;
   /**
    * Whether the leader serves clients. If null, the value comes from the server configuration in

@@ -22,7 +22,12 @@ export type SystemDetectionFromPorts =
       readonly ports?: PortOverride;
     }
   /** Several systems match, or the ports could belong to another program. `why` names the ports. */
-  | { readonly kind: 'unclear'; readonly profiles: readonly string[]; readonly why: string }
+  | {
+      readonly kind: 'unclear';
+      readonly profiles: readonly string[];
+      readonly by: string;
+      readonly why: string;
+    }
   /** Nothing listens on a port of a known system. */
   | { readonly kind: 'nothing' };
 
@@ -101,7 +106,7 @@ export function detectSystemFromListeningPorts(
   const [name] = names;
   if (names.length > 1) {
     const by = describeListeners(matches.flatMap(({ ports }) => ports));
-    return { kind: 'unclear', profiles: names, why: `${by}, which ${names.join(' and ')} use` };
+    return { kind: 'unclear', profiles: names, by, why: `${by}, which ${names.join(' and ')} use` };
   }
   const open = new Set(hosts.flat().map(({ local }) => local.port));
   const hinted = profiles
@@ -120,6 +125,7 @@ export function detectSystemFromListeningPorts(
   return {
     kind: 'unclear',
     profiles: hinted.map((entry) => entry.name),
+    by,
     why: `${by}, which is not enough to recognize the system`,
   };
 }

@@ -30,7 +30,7 @@ export function assessMemberHealth(
   settings: EvaluationSettings,
 ): MemberHealthAssessment {
   const { table } = observation;
-  if (table === null || settings.missingMembersFile !== undefined) {
+  if (table === null || (settings.missingMembersFile ?? settings.unknownSystem) !== undefined) {
     // The state from earlier scans is kept, because this scan has shown nothing.
     return { ...NO_POST_SCAN_ACTIONS, report: buildFailedScanReport(observation, settings), state };
   }

@@ -9,7 +9,7 @@ import { buildBaseReportFields } from './base-fields.ts';
 import { listCheckNames } from './checks.ts';
 import { assignSeveritiesAndSort, type FindingWithoutSeverity } from './findings/finding.ts';
 
-/** Builds the report for a scan that could not read the socket table, or that lacks the members file. */
+/** Builds the report for a scan that could not read the socket table, or that lacks the members file or the profile. */
 export function buildFailedScanReport(
   observation: Observation,
   settings: EvaluationSettings,
@@ -49,12 +49,21 @@ export function buildFailedScanReport(
       .map((member) => ({ name: member.name, addresses: [...member.addresses], ...unknownPeer })),
     mesh: { kind: 'unknown', inbound: 'unknown' } as const,
   };
-  const { missingMembersFile } = settings;
-  const fault =
-    missingMembersFile === undefined
-      ? describeFailedScan(scan.error)
-      : describeMissingMembersFile(missingMembersFile);
-  return { ...blank, ...buildUnknownFields(blank, fault, null) };
+  return { ...blank, ...buildUnknownFields(blank, findCause(settings, scan.error), null) };
+}
+
+function findCause(
+  { missingMembersFile, unknownSystem }: EvaluationSettings,
+  scanError: string | null,
+): UnknownStateCause {
+  if (missingMembersFile !== undefined) return describeMissingMembersFile(missingMembersFile);
+  return unknownSystem === undefined
+    ? describeFailedScan(scanError)
+    : describeUnknownSystem(unknownSystem);
+}
+
+function describeUnknownSystem(reason: string): UnknownStateCause {
+  return { reason: `the system is not recognized: ${reason}` };
 }
 
 /** Why nothing is known about the member. There is no finding while the first scan is still running. */

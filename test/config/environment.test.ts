@@ -75,3 +75,17 @@ test("only a manifest's default without a login makes the status request optiona
     assert.equal(command.settings.evaluation.isStatusOptional, expected);
   }
 });
+
+test('the sidecar asks its server and its proxy unless --ask says otherwise', async () => {
+  for (const [environment, expected] of [
+    [{}, 'server,envoy'],
+    [{ QUORUM_PROBE_ALSO_ASK: 'peers' }, 'server,envoy,peers'],
+    [{ QUORUM_PROBE_ASK: 'peers' }, 'peers'],
+    [{ QUORUM_PROBE_ASK: 'none' }, ''],
+    [{ QUORUM_PROBE_PROC: '/host/proc/1234' }, ''],
+  ] as const) {
+    const command = await invoke({ environment });
+    assert.ok(command.kind === 'serve');
+    assert.equal(command.settings.ask.join(), expected);
+  }
+});

@@ -12,7 +12,6 @@ import {
   KNOWN_SYSTEM_PORTS,
   type Listener,
   MAX_LISTENING_SOCKETS_FOR_DETECTION,
-  type SystemDetectionFromPorts,
 } from '../../profiles/listening-ports.ts';
 import { buildEnsembleView } from '../../quorum/ensemble/view.ts';
 import { STATE_BEFORE_FIRST_SCAN } from '../../quorum/state.ts';
@@ -28,6 +27,7 @@ import type { TerminalFormat, TerminalOutput } from '../../util/terminal.ts';
 import { escapeControlCharacters } from '../../util/terminal.ts';
 import { applyMembersFile } from '../shared/apply-members-file.ts';
 import { chooseHeadlineLeaders, formatEnsembleTable } from '../shared/ensemble-table.ts';
+import { explainDetectionFailure, recognizeSystem } from '../shared/recognize-system.ts';
 import { scanProcFilesystem } from './scan-sources.ts';
 import { formatScanTable } from './scan-table.ts';
 
@@ -44,7 +44,7 @@ export async function scan(
   let command: ScanCommandSettings;
   let hosts: readonly ScannedHost[];
   try {
-    command = await applyMembersFile(given);
+    command = await applyMembersFile(await applyRecognizedSystem(given));
     hosts = await observeHosts(command, read);
   } catch (error) {
     io.error(`quorum-probe: ${describeFileError(error)}\n`);
@@ -71,6 +71,18 @@ export async function scan(
   print(formatReports(command.output, reports, form));
   const codes = reports.map(({ report }) => getMemberExitCode(report));
   return codes.includes(1) ? 1 : Math.max(...codes);
+}
+
+/** Chooses the profile as the sidecar does, so that a scan in its container gives the same result. */
+async function applyRecognizedSystem(command: ScanCommandSettings): Promise<ScanCommandSettings> {
+  const { resolveForSystem, source, evaluation } = command;
+  if (resolveForSystem === undefined) return command;
+  const { hosts } = await readListeners({ source, ports: new Map() });
+  const found = recognizeSystem(
+    hosts.flat().filter(({ local }) => !evaluation.sidecarPorts?.includes(local.port)),
+  );
+  if (found.kind === 'unknown') throw new UsageError(found.reason);
+  return found.kind === 'known' ? resolveForSystem(found.profile, found.by) : command;
 }
 
 async function observeHosts(
@@ -237,26 +249,6 @@ export async function scanWithDetectedProfile(
   return await scan(command, io, () => Promise.resolve(given));
 }
 
-/**
- * Builds the error message for `--profile auto` if the listening ports do not identify exactly one
- * supported system.
- */
-function explainDetectionFailure(
-  found: Exclude<SystemDetectionFromPorts, { kind: 'known' }>,
-): string {
-  switch (found.kind) {
-    case 'nothing':
-      return 'no listening port matches a supported system; specify the system with --profile NAME';
-    case 'unclear': {
-      const { profiles, why } = found;
-      const [only = '', ...others] = profiles;
-      return others.length === 0
-        ? `${why}; if the server is ${only}, specify --profile ${only}`
-        : `${why}; specify ${profiles.map((name) => `--profile ${name}`).join(' or ')}`;
-    }
-  }
-}
-
 interface ReadListeners {
   /** The listening sockets of each host. */
   readonly hosts: readonly (readonly Listener[])[];
@@ -267,7 +259,10 @@ interface ReadListeners {
   readonly bytes: Uint8Array | null;
 }
 
-async function readListeners({ source, ports }: ProfileDetectionSettings): Promise<ReadListeners> {
+async function readListeners({
+  source,
+  ports,
+}: Pick<ProfileDetectionSettings, 'source' | 'ports'>): Promise<ReadListeners> {
   if (source.kind === 'input') {
     const bytes = await readInput(source.path);
     const { parseListeners } = await import('../../cli/listings/observe-listing.ts');

@@ -1,5 +1,5 @@
 /** Connects the polling loop to the kernel's socket table and to real timers. */
-import { type Agent, createAgent } from '../../agent/loop.ts';
+import { type Agent, type AgentDependencies, createAgent } from '../../agent/loop.ts';
 import { trackOutboundConnections } from '../../agent/outbound-connections.ts';
 import { isLocalProcfsPath } from '../../config/settings.ts';
 import { assertSocketTableReadable, detectLinuxOrGvisor } from '../../sockets/proc.ts';
@@ -11,12 +11,17 @@ import type { Collectors } from './collectors.ts';
 import type { SidecarContext } from './context.ts';
 import type { HttpListeners } from './listeners.ts';
 
-interface ScanLoopSources {
+/** The reasons for which a sidecar may have to wait for its final settings. */
+export type PendingSettings = Pick<
+  AgentDependencies,
+  'describeMissingMembersFile' | 'describeUnknownSystem'
+>;
+
+interface ScanLoopSources extends PendingSettings {
   readonly sockets: SocketSource;
   readonly podContext: Collectors;
   /** Returns null until the listeners are open. */
   readonly getListeners: () => HttpListeners | null;
-  readonly describeMissingMembersFile: (() => string | undefined) | undefined;
 }
 
 /** Opens `/proc/net/tcp` and `tcp6`, or netlink, which returns the same rows. */
@@ -38,7 +43,13 @@ export function openSockets({
 
 export async function createScanLoop(
   { command, clock, totals, onFault }: SidecarContext,
-  { sockets, podContext, getListeners, describeMissingMembersFile }: ScanLoopSources,
+  {
+    sockets,
+    podContext,
+    getListeners,
+    describeMissingMembersFile,
+    describeUnknownSystem,
+  }: ScanLoopSources,
 ): Promise<Agent> {
   const { evaluation, procRoot } = command;
   const outbound = trackOutboundConnections();
@@ -50,6 +61,14 @@ export async function createScanLoop(
     totals,
     onFault,
     describeMissingMembersFile,
+    describeUnknownSystem:
+      describeUnknownSystem &&
+      ((listeners) => {
+        const { port, healthPort } = getListeners() ?? {};
+        return describeUnknownSystem(
+          listeners.filter(({ local }) => local.port !== port && local.port !== healthPort),
+        );
+      }),
     isLiveProc: isLocalProcfsPath(procRoot),
     kernel: await detectLinuxOrGvisor(procRoot),
     wallClock: () => new Date(),

@@ -10,8 +10,9 @@ import { serveHttp } from './http-service.ts';
 import type { HttpListeners } from './listeners.ts';
 import { createLog, logStateTransitions, type SidecarLogger, warnIfSizeIsUnknown } from './log.ts';
 import { awaitMembersFile, loadMembersFile } from './members-file.ts';
-import { createScanLoop, openSockets } from './scan-loop.ts';
+import { createScanLoop, openSockets, type PendingSettings } from './scan-loop.ts';
 import { createStopCoordination } from './stop-coordination.ts';
+import { trackSystem } from './track-system.ts';
 
 /** On shutdown, `/readyz` returns 503 for this long before the listener closes. */
 const LAME_DUCK_MS = 1_000;
@@ -46,7 +47,7 @@ export async function serve(command: ServeCommandSettings, io: ServeIo): Promise
   try {
     // If a stop signal arrives while the sidecar is still starting, the graceful shutdown is
     // skipped, because there are no requests to drain yet.
-    const running = await Promise.race([startWithMembersFile(command, log), signalled]);
+    const running = await Promise.race([startWithSystem(command, log), signalled]);
     if (typeof running !== 'string') await running.stop(await signalled);
     return 0;
   } catch (error) {
@@ -60,7 +61,7 @@ export async function serve(command: ServeCommandSettings, io: ServeIo): Promise
 async function start(
   command: ServeCommandSettings,
   logger: SidecarLogger,
-  describeMissingMembersFile?: () => string | undefined,
+  pending: PendingSettings = {},
 ): Promise<RunningSidecar> {
   const context = createSidecarContext(command, logger);
   const { log, clock } = context;
@@ -79,7 +80,7 @@ async function start(
     sockets,
     podContext,
     getListeners,
-    describeMissingMembersFile,
+    ...pending,
   });
   const history = trackHealthTransitions(agent, clock);
   const schedule = (work: () => void, afterMs: number) => setTimeout(work, afterMs).unref();
@@ -124,24 +125,60 @@ async function startWithMembersFile(
   command: ServeCommandSettings,
   logger: SidecarLogger,
 ): Promise<RunningSidecar> {
-  const { membersFile, listen, listenHealth } = command;
+  const { membersFile } = command;
   let problem = membersFile === null ? null : await findUnwrittenMembersFile(membersFile);
   if (membersFile === null || problem === null)
     return await start(await loadMembersFile(command), logger);
   const waiting = await start(
     { ...command, membersFile: null, ask: [], socketSource: 'proc', ignored: [] },
     logger,
-    () => problem ?? undefined,
+    { describeMissingMembersFile: () => problem ?? undefined },
   );
   const loaded = await awaitMembersFile(command, async (reason) => {
     problem = (await findUnwrittenMembersFile(membersFile)) ?? reason;
   });
-  await waiting.close();
+  return await restart(waiting, loaded, logger);
+}
+
+/**
+ * Starts the sidecar, and restarts it whenever the listening ports call for another profile. The server may
+ * open its ports much later, and the sidecar must answer until then.
+ */
+async function startWithSystem(
+  command: ServeCommandSettings,
+  logger: SidecarLogger,
+): Promise<Pick<RunningSidecar, 'stop'>> {
+  const { resolveForSystem } = command;
+  if (resolveForSystem === undefined) return await startWithMembersFile(command, logger);
+  const pending = {
+    describeUnknownSystem: trackSystem(command.evaluation.profile, {
+      warn: (reason) => logger.log.warn({}, `the system is not recognized yet: ${reason}`),
+      switchTo(profile, by) {
+        current = current.then((old) =>
+          restart(old, resolveForSystem(profile, by), logger, pending),
+        );
+      },
+    }),
+  };
+  let current = start(command, logger, pending);
+  await current;
+  return { stop: async (signal) => (await current).stop(signal) };
+}
+
+/** Replaces a sidecar with one that has other settings. */
+async function restart(
+  old: RunningSidecar,
+  command: ServeCommandSettings,
+  logger: SidecarLogger,
+  pending?: PendingSettings,
+): Promise<RunningSidecar> {
+  await old.close();
   // The ports stay the same even if the kernel has chosen them.
-  const { port, healthPort } = waiting.listeners;
+  const { listen, listenHealth } = command;
+  const { port, healthPort } = old.listeners;
   const addresses = {
     listen: { ...listen, port },
     listenHealth: listenHealth && { ...listenHealth, port: healthPort ?? listenHealth.port },
   };
-  return await start({ ...loaded, ...addresses }, logger);
+  return await start({ ...command, ...addresses }, logger, pending);
 }

@@ -1,11 +1,18 @@
 /** Looks for the port on which a server listens instead of the configured one. */
 import { isMeshProxyPort } from '../../links/mesh.ts';
-import { formatOwner, isLoopback } from '../../model/socket.ts';
+import { formatOwner, isLoopback, type Socket } from '../../model/socket.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { formatNameList } from '../../util/pure/lists.ts';
 
 /** A host's own services, such as SSH, use the lower ports. */
 const MIN_SERVER_PORT = 1_024;
+
+/** Returns false for a listener that only the pod can reach, or that belongs to a mesh proxy or the host. */
+export function mayBelongToServer({ local }: Pick<Socket, 'local'>): boolean {
+  return (
+    !isLoopback(local.address) && !isMeshProxyPort(local.port) && local.port >= MIN_SERVER_PORT
+  );
+}
 
 /**
  * Names the server's listeners that the profile lacks, in a sentence that starts with a space. Returns an

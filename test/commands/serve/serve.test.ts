@@ -264,3 +264,21 @@ test('prints one error line and exits with code 2 for an unknown flag or environ
   assert.match(expectStartupError([...argv, '--settel', '5s']), /--settle/);
   assert.match(expectStartupError(argv, { QUORUM_PROBE_SETTEL: '5s' }), /QUORUM_PROBE_SETTLE/);
 });
+
+test('without settings, the sidecar recognizes a server that starts later, and keeps its port', async (t) => {
+  const pod = createFakeProcDirectory(t, []);
+  const agent = await startSidecar(t, ['--proc', pod.root, '--listen', '127.0.0.1:0']);
+  const awaitReport = (pattern: RegExp) =>
+    eventually({
+      what: `the report matches ${pattern}`,
+      withinMs: 30_000,
+      check: async () => pattern.test((await agent.get('/api/v1/report')).body) || null,
+    });
+  await awaitReport(/"role":"absent"/);
+  pod.shows([listens('*:2379')]);
+  await awaitReport(/"inQuorum":null.*specify --profile etcd/);
+  assert.equal((await agent.get('/healthz')).status, 503);
+  pod.shows([listens('*:2379'), listens('*:2380')]);
+  await awaitReport(/"profile":"etcd"/);
+  assert.match((await agent.get('/metrics')).body, /^quorum_probe_sockets\{port="2380"/m);
+});
