@@ -1,6 +1,7 @@
 import { NO_QUERY_RESULTS, type QueryableMember } from '../model/evidence.ts';
 import { findLeaderMembers } from '../quorum/members/leader-members.ts';
 import {
+  listMemberAddresses,
   listNamedPeers,
   listObserverNames,
   type Member,
@@ -22,6 +23,7 @@ const NO_ADDRESSES: readonly string[] = [];
 
 // The members are listed for every poll of the peers and several times per scrape, but they rarely change.
 const resolveMembersCached = memoizeLast(resolveMembers);
+const listConfiguredAddresses = memoizeLast(listMemberAddresses);
 
 function listMembers(podName: string, context: MemberContext): readonly Member[] {
   const ensemble = preferServerReportedMembers(context.ensemble, podName, context);
@@ -47,9 +49,16 @@ export function listOtherMembers(podName: string, context: MemberContext): Query
   // A list that only the leader reports needs no exception, because it keeps the configured members.
   const isAlone = isServerListedAlone(context) && findLeaderMembers(context.asked) === null;
   const asked = isAlone ? NO_QUERY_RESULTS : context.asked;
+  const { ensemble, names } = context;
+  const configured = listConfiguredAddresses(ensemble, names);
   return listMembers(podName, { ...context, asked })
     .filter(({ self }) => !self)
-    .map(({ name, addresses, observer }) => ({ name, addresses, voter: !observer }));
+    .map(({ name, addresses, observer }) => ({
+      name,
+      addresses,
+      voter: !observer,
+      ...(addresses[0] !== undefined && !configured?.has(addresses[0]) && { isUnconfigured: true }),
+    }));
 }
 
 export function listPeerHostNames(podName: string, context: MemberContext): string[] {

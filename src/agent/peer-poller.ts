@@ -61,8 +61,10 @@ export async function pollPeers(
 ): Promise<PeerQueryResults> {
   const members = dependencies.members();
   const polled = dependencies.selectPeers?.(members) ?? members;
-  const targets = polled.flatMap(({ name, addresses: [address] }) =>
-    address === undefined ? [] : [{ name, address, port }],
+  const targets = polled.flatMap(({ name, addresses: [address], isUnconfigured }) =>
+    address === undefined
+      ? []
+      : [{ name, address, port, ...(isUnconfigured && { isUnconfigured }) }],
   );
   const askedMs = dependencies.clock();
   const known: RequestHistoryByPeer = before?.history ?? new Map();

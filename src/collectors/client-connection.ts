@@ -28,6 +28,10 @@ export function listAuthorizations(client: HttpClientConfig | undefined): string
     : [client.authorization, ...(client.otherAuthorizations ?? [])];
 }
 
+export function encodeBasicAuth(user: string, password: string): string {
+  return `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`;
+}
+
 /** Returns the user name and password of `basic_auth`, or null if they are not configured. */
 export function readBasicCredentials(
   client: HttpClientConfig | undefined,

@@ -2,7 +2,7 @@ import { isInlineClientConfig, readClientConfig } from '../config/web-config.ts'
 import type { InlineOrFileSecret } from '../model/web-config.ts';
 import { getErrorMessage } from '../util/pure/errors.ts';
 import { readRegularFile } from '../util/regular-file.ts';
-import type { HttpClientConfig } from './client-connection.ts';
+import { encodeBasicAuth, type HttpClientConfig } from './client-connection.ts';
 import { type TextFileReader, watchFiles } from './file-watcher.ts';
 import {
   findCertifiedName,
@@ -130,8 +130,4 @@ async function resolveClientConfig(
     },
     isSecretEmpty: authorization !== null && secret.trim() === '',
   };
-}
-
-function encodeBasicAuth(user: string, password: string): string {
-  return `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`;
 }

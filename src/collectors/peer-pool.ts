@@ -11,7 +11,7 @@ import { openPeerReportConnection, type PeerReportConnection } from './report-ch
 
 /**
  * The number of polls to wait before retrying a failed HTTP upgrade to a persistent connection.
- * Older quorum-probe releases and some mesh proxies always reject the upgrade.
+ * Some mesh proxies always reject the upgrade.
  */
 const UPGRADE_RETRY_POLLS = 60;
 

@@ -1,11 +1,11 @@
-import type { PeerResponse } from '../model/evidence.ts';
+import type { PeerResponse, QueryableMember } from '../model/evidence.ts';
 import type { Address } from '../model/socket.ts';
 import { type HttpGetResult, sendHttpGetWithLimits } from './bounded-get.ts';
 import type { HttpClientConfig } from './client-connection.ts';
 import { parsePeerReportResponse } from './peer-report.ts';
 
 /** The address of the quorum-probe sidecar in another member's pod. */
-export interface PeerTarget {
+export interface PeerTarget extends Pick<QueryableMember, 'isUnconfigured'> {
   readonly name: string;
   readonly address: Address;
   readonly port: number;
@@ -35,10 +35,20 @@ export async function queryPeers(
   const waiting = targets.entries();
   const runWorker = async (): Promise<void> => {
     for (const [index, target] of waiting)
-      answers[index] = [target.name, await query(target, limits, client)];
+      answers[index] = [target.name, await query(target, limits, restrictLogin(target, client))];
   };
   await Promise.all(Array.from({ length: Math.min(limits.atOnce, targets.length) }, runWorker));
   return new Map(answers);
+}
+
+/** The password goes only to a configured member, or to one that proves its identity with a certificate. */
+function restrictLogin(
+  { isUnconfigured }: PeerTarget,
+  client: HttpClientConfig | undefined,
+): HttpClientConfig | undefined {
+  return isUnconfigured && client !== undefined && client.tls?.isUnverified !== false
+    ? { tls: client.tls, authorization: null }
+    : client;
 }
 
 export async function queryPeer(

@@ -274,6 +274,12 @@ export const STATUS_QUERY_OPTIONS = {
     help: 'TLS settings and credentials for status requests to the server: a YAML file with tls_config and either basic_auth or authorization.',
     helpByCommand: { serve: 'The sidecar reloads the file when it changes.' },
   }),
+  serverPassword: defineOption('server-password', createScalarOptionType(String, 'TEXT'), {
+    help: 'The password or token for status requests to the server. Set it only as the variable QUORUM_PROBE_SERVER_PASSWORD, from a secretKeyRef. It replaces the login of --server-client-config.',
+  }),
+  serverUser: defineOption('server-user', createStringOptionType('NAME'), {
+    help: "The user for that password. The default is the system's built-in user. If the system has none, the password is sent as a token.",
+  }),
   serverStatusPort: defineOption('server-status-port', createScalarOptionType(parsePort, 'PORT'), {
     help: 'The port on which --ask server queries the status of the local server, if it is not the default port for that system.',
   }),

@@ -24,6 +24,7 @@ import {
   SERVE_OPTIONS,
   SOCKET_SCAN_OPTIONS,
   STATUS_QUERY_OPTIONS,
+  toEnvVarName,
 } from './options.ts';
 import {
   describeOptionSource,
@@ -250,14 +251,16 @@ function resolveSharedSettings(
     withErrorContext(describeOptionSource(settings, POD_OPTIONS.ports), () =>
       validatePortOverrides(profile, ports),
     );
-  const { ask, serverClientConfig } = parseOptions(settings, STATUS_QUERY_OPTIONS);
+  const { ask, serverClientConfig, serverPassword } = parseOptions(settings, STATUS_QUERY_OPTIONS);
+  checkLoginVariables(settings);
   const queries = resolveQueries(settings, profile);
   const isServerDefault = queries.ask.includes('server') && !ask?.includes('server');
   const listeners = resolveListeners(settings);
   return {
     evaluation: {
       ...parseOptions(settings, READINESS_OPTIONS),
-      ...(isServerDefault && serverClientConfig === null && { isStatusOptional: true }),
+      ...(isServerDefault &&
+        (serverClientConfig ?? serverPassword) === null && { isStatusOptional: true }),
       ...(membersFile !== null && { hasMembersFile: true }),
       profile: ports === null ? profile : overridePorts(profile, ports),
       ensemble,
@@ -279,6 +282,20 @@ function resolveSharedSettings(
     ...queries,
     isEnvoyAdminGiven: settings.has(STATUS_QUERY_OPTIONS.envoyAdmin.name),
   };
+}
+
+function checkLoginVariables(settings: RawSettings): void {
+  const { serverPassword, serverUser } = STATUS_QUERY_OPTIONS;
+  const variable = toEnvVarName(serverPassword);
+  const password = settings.get(serverPassword.name);
+  if (password !== undefined && password.source !== 'environment')
+    throw new UsageError(
+      `${password.where}: others could read the password there; set the variable ${variable} from a Secret instead`,
+    );
+  if (password === undefined && settings.has(serverUser.name))
+    throw new UsageError(
+      `${describeOptionSource(settings, serverUser)} needs a password; set ${variable} too`,
+    );
 }
 
 /**

@@ -190,6 +190,8 @@ export const NO_QUERY_RESULTS: QueryResults = {
 
 /** Another member from whose quorum-probe sidecar a report can be requested. */
 export interface QueryableMember {
+  /** True if only the server lists the first address, so that anyone who can add a member may have chosen it. */
+  readonly isUnconfigured?: boolean;
   readonly name: string;
   readonly addresses: readonly Address[];
   readonly voter: boolean;

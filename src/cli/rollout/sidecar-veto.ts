@@ -76,7 +76,9 @@ export async function askSidecarAboutStop(
     arePeersAlike: sidecars
       .filter(({ name }) => steadyMembers.includes(name))
       .every((other) => other.sidecar?.port === port && other.isReadable === own.isReadable),
-    hasCredentials: /server[-_]client[-_]config/i.test(summarizeContainer(container).text),
+    hasCredentials: /server[-_](?:client[-_]config|password)/i.test(
+      summarizeContainer(container).text,
+    ),
   };
 }
 

@@ -37,6 +37,8 @@ const FAILOVER_FLAGS = [
 const LOST_AFTER_MS = 10_000;
 /** The sidecars send this list to each other, so it must fit the limits of a peer's report. */
 const MAX_SHARED_PRIMARIES = 64;
+/** If the list is too long, the working masters are dropped first. */
+const STATES_BY_URGENCY: readonly WatchedPrimary['state'][] = ['lost', 'unsettled', 'working'];
 const MAX_ADDRESS_LENGTH = 253;
 
 /** Returns null unless every entry is understood, because any master's failover may depend on this sentinel. */
@@ -83,7 +85,11 @@ export function readInstanceAddress(entry: RedisReply): string {
 }
 
 function readMasterState(entry: RedisReply): WatchedPrimary['state'] {
-  if ((parseCount(readMapValue(entry, 's-down-time')) ?? 0) >= LOST_AFTER_MS) return 'lost';
+  const readMs = (key: string) => parseCount(readMapValue(entry, key));
+  // A sentinel in TILT mode marks no master as down, but it still records the replies to its pings.
+  const overdueMs =
+    (readMs('last-ok-ping-reply') ?? 0) - (readMs('down-after-milliseconds') ?? Infinity);
+  if (Math.max(readMs('s-down-time') ?? 0, overdueMs) >= LOST_AFTER_MS) return 'lost';
   const isWorking =
     readMapValue(entry, 'flags') === 'master' &&
     readMapValue(entry, 'role-reported') === 'master' &&
@@ -102,7 +108,10 @@ export function describeFailover(masters: readonly MonitoredMaster[]): Failover 
     activity,
     ...(down.length > 0 && { isPrimaryDown: true }),
     ports: [...new Set(masters.map(({ port }) => port))],
-    primaries: masters.slice(0, MAX_SHARED_PRIMARIES).map(({ primary }) => primary),
+    primaries: masters
+      .map(({ primary }) => primary)
+      .sort((a, b) => STATES_BY_URGENCY.indexOf(a.state) - STATES_BY_URGENCY.indexOf(b.state))
+      .slice(0, MAX_SHARED_PRIMARIES),
   };
 }
 

@@ -1,4 +1,9 @@
-import { ENV_VAR_PREFIX, INJECT_OPTIONS, listCommandOptions } from '../../config/options.ts';
+import {
+  ENV_VAR_PREFIX,
+  INJECT_OPTIONS,
+  listCommandOptions,
+  STATUS_QUERY_OPTIONS,
+} from '../../config/options.ts';
 import { listRepeatedValues, type RawSettings } from '../../config/sources.ts';
 import { formatTypoSuggestion, quote, UsageError } from '../../config/usage-error.ts';
 
@@ -26,6 +31,10 @@ export function readSetOptions(given: RawSettings): {
       throw new UsageError(`--set: ${quote(name)} is not an option of serve; ${remedy}`);
     }
     const where = `--set ${name}`;
+    if (name === STATUS_QUERY_OPTIONS.serverPassword.name)
+      throw new UsageError(
+        `${where} would write the password into the manifest; use --pod-login or --login-key`,
+      );
     if (text === '') throw new UsageError(`${where} needs a value; use ${where}=VALUE`);
     if (flags.has(name) || settings.has(name))
       throw new UsageError(

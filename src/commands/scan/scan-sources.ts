@@ -34,6 +34,7 @@ import {
 } from '../../sockets/proc.ts';
 import { openSocketSource } from '../../sockets/source.ts';
 import { createCpuMeter } from '../../sockets/timing.ts';
+import { addServerLogin } from '../shared/server-login.ts';
 
 /** Timeout for resolving the members' DNS names. */
 const DNS_TIMEOUT_MS = 3_000;
@@ -115,7 +116,8 @@ async function queryServer(
   const { buildLocalServerTarget } = await import('../../collectors/server/query.ts');
   const { sampleServerStatus } = await import('../../collectors/server/sample.ts');
   const client = serverClientConfig === null ? undefined : await loadClient(serverClientConfig);
-  const target = buildLocalServerTarget(profile, serverStatusPort, client, local);
+  const login = addServerLogin(command, client);
+  const target = buildLocalServerTarget(profile, serverStatusPort, login, local);
   if ('status' in target)
     return { server: recordServerStatus(null, target.status, performance.now()), srvr: null };
   const srvrOnly = !ask.includes('server');

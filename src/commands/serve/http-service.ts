@@ -24,7 +24,6 @@ export async function serveHttp(
   const access = await loadListenerSecurity(command, {
     onReloadError: (reason) => onError('web-config-unreadable', 'web configuration', reason),
     onChange: () => log.info({}, 'web configuration read again'),
-    onUnprotected: (warning) => log.warn({}, warning),
     onError: (error) => log.error({ err: error }, 'a password could not be checked'),
   });
   let { port } = command.listen;

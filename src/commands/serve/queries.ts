@@ -16,6 +16,8 @@ import type { LocalListeners } from '../../collectors/server/hosts.ts';
 import type { ServeCommandSettings } from '../../config/settings.ts';
 import { isServerStatusQueryEnabled } from '../../config/settings.ts';
 import { getTestedPort } from '../../model/test-connection.ts';
+import { memoizeLast } from '../../util/pure/collections.ts';
+import { addServerLogin } from '../shared/server-login.ts';
 
 /**
  * Called with the error message if a file with client TLS settings and credentials has changed but
@@ -51,9 +53,14 @@ export async function loadServerStatusClient(
     isQuiet: isStatusOptional && !ask.includes('srvr') && !ask.includes('peers'),
   });
   const getClient = await openClientConfig(command.serverClientConfig, onError);
+  // The adapters recognize a changed login by the identity of this object.
+  const addLogin = memoizeLast((client: HttpClientConfig | undefined) =>
+    addServerLogin(command, client),
+  );
   return {
     async query(local) {
-      const target = buildLocalServerTarget(profile, serverStatusPort, await getClient(), local, {
+      const client = addLogin(await getClient());
+      const target = buildLocalServerTarget(profile, serverStatusPort, client, local, {
         needsListener: isStatusOptional && serverStatusPort === null,
       });
       return 'status' in target ? target : await adapter.query(target);

@@ -21,8 +21,6 @@ interface WebAccessCallbacks {
   /** Called if a changed configuration cannot be applied. */
   readonly onReloadError: (reason: string) => void;
   readonly onChange: () => void;
-  /** Called at startup if the configuration enables neither TLS nor passwords. */
-  readonly onUnprotected: (warning: string) => void;
   /** Called if a password check fails with an internal error. */
   readonly onError: (error: unknown) => void;
 }
@@ -41,7 +39,7 @@ const NO_SECURITY: ListenerSecurity = { maker: null, authenticate: null, stop() 
 /** Loads the `--web-config` file and watches it for changes. Rejects if it is invalid. */
 export async function loadListenerSecurity(
   command: AccessSettings,
-  { onReloadError, onChange, onUnprotected, onError }: WebAccessCallbacks,
+  { onReloadError, onChange, onError }: WebAccessCallbacks,
 ): Promise<ListenerSecurity> {
   const { webConfig: path } = command;
   if (path === null) return NO_SECURITY;
@@ -71,11 +69,9 @@ export async function loadListenerSecurity(
       onReloadError(`web configuration: ${reason}; the last valid configuration remains in use`),
   });
   const first = file.value();
-  // This is not an error, because the Prometheus exporter toolkit accepts an empty file too, and a
-  // reload can add users later.
-  if (!hasTlsOrUsers(first.config)) {
-    onUnprotected(
-      `${path}: the web configuration enables neither TLS nor passwords, so the sidecar serves plain HTTP without authentication; add tls_server_config or basic_auth_users, or remove --web-config`,
+  if (first.config.tls === null && first.config.users.size === 0) {
+    throw new UsageError(
+      `${path}: the web configuration enables neither TLS nor passwords, so it would protect nothing; add tls_server_config or basic_auth_users, or remove --web-config`,
     );
   }
   if (first.tls !== null)
@@ -88,10 +84,6 @@ export async function loadListenerSecurity(
   };
 }
 
-function hasTlsOrUsers({ tls, users }: WebConfig): boolean {
-  return tls !== null || users.size > 0;
-}
-
 /**
  * Throws a UsageError if the TLS or password settings would keep the kubelet or the other members'
  * sidecars from reaching this sidecar.
@@ -99,9 +91,8 @@ function hasTlsOrUsers({ tls, users }: WebConfig): boolean {
 function rejectLockout(
   { ask, peerClientConfig, listenHealth }: AccessSettings,
   path: string,
-  config: WebConfig,
+  { tls, users }: WebConfig,
 ): void {
-  const { tls } = config;
   const requires =
     tls?.clientAuth === 'RequireAnyClientCert' || tls?.clientAuth === 'RequireAndVerifyClientCert';
   if (requires && listenHealth === null) {
@@ -109,7 +100,7 @@ function rejectLockout(
       `${path}: tls_server_config.client_auth_type ${tls.clientAuth} would lock out the kubelet, which has no certificate; add --listen-health=4889, and point the container's probes and hooks at that port`,
     );
   }
-  if (hasTlsOrUsers(config) && ask.includes('peers') && peerClientConfig === null) {
+  if ((tls !== null || users.size > 0) && ask.includes('peers') && peerClientConfig === null) {
     throw new UsageError(
       `${path}: TLS or basic authentication is enabled, so --ask peers requires --peer-client-config to connect to the other members' sidecars`,
     );

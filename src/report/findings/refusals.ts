@@ -15,6 +15,13 @@ const LOST_DATA: CauseAndRemedy = {
   remedy: OUTAGE_REMEDIES['data-unavailable'],
 };
 
+const PAUSED_VOTER: CauseAndRemedy = {
+  cause:
+    'The voter was paused for more than 2 seconds, or the system clock jumped. It detects no failures until it has run normally for 30 seconds.',
+  remedy:
+    'If this state lasts or returns, look for slow DNS lookups, CPU throttling, a slow disk and clock changes on the node.',
+};
+
 export function detectRejectedWork({
   observation,
   settings,
@@ -30,6 +37,7 @@ export function detectRejectedWork({
     cause:
       'The server deliberately rejects requests to protect itself, typically after it reaches a storage or memory limit. This does not affect its vote or its readiness.',
     remedy: settings.profile.advice.acceptWorkAgain ?? formatFindingRemedy('server-rejects-work'),
+    ...(status.isVoteSuspended && status.failover && !refusal.code && PAUSED_VOTER),
     ...(refusal.code && EXPLANATION_BY_REFUSAL[refusal.code]),
   };
 }

@@ -152,35 +152,30 @@ test('certificates and passwords are reloaded, and invalid updates are ignored',
   assert.equal((await curl('/metrics', ...before)).status, 401);
 });
 
-function countWarningsAboutFile({ lines }: AgentLog, path: string): number {
-  return lines.filter(({ level, msg }) => level === 'warn' && String(msg).includes(path)).length;
-}
-
 for (const [kind, text] of [
   ['an empty', ''],
   ['a half-written', 'basic_auth_users:\n'],
 ] as const) {
-  test(`${kind} web configuration causes one warning at startup`, { skip }, async (t) => {
+  test(`${kind} web configuration is an error, because it protects nothing`, { skip }, (t) => {
     const config = createTlsFixture(t).file('web.yaml', text);
-    const { curl, log, port } = await startSidecar(t, ['--web-config', config]);
-    assert.equal(countWarningsAboutFile(log, config), 1);
-    assert.equal((await curl(`http://127.0.0.1:${port}/metrics`)).status, 200);
+    const { root } = createFakeProcDirectory(t, []);
+    const { status, stderr } = built.run([
+      '--proc',
+      root,
+      '--listen=127.0.0.1:0',
+      '--web-config',
+      config,
+    ]);
+    assert.match(stderr, /^quorum-probe: .* enables neither TLS nor passwords.*\n$/);
+    assert.equal(status, 2);
   });
 }
-
-test('TLS without passwords causes no warning at startup', { skip }, async (t) => {
-  const { server, file } = createTlsFixture(t);
-  const config = file('web.yaml', formatTlsConfig(server));
-  const { log } = await startSidecar(t, ['--web-config', config]);
-  assert.equal(countWarningsAboutFile(log, config), 0);
-});
 
 test('a web configuration with CR line endings requires its password', { skip }, async (t) => {
   const text = `# who may read the page\n${USERS}`.replaceAll('\n', '\r');
   const config = createTlsFixture(t).file('web.yaml', text);
-  const { curl, log, port } = await startSidecar(t, ['--web-config', config]);
+  const { curl, port } = await startSidecar(t, ['--web-config', config]);
   const url = `http://127.0.0.1:${port}/metrics`;
-  assert.equal(countWarningsAboutFile(log, config), 0);
   assert.equal((await curl(url)).status, 401);
   assert.equal((await curl(url, '-u', `alice:${PASSWORD}`)).status, 200);
 });

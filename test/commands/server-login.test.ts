@@ -1,0 +1,46 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { listAuthorizations } from '../../src/collectors/client-connection.ts';
+import { addServerLogin } from '../../src/commands/shared/server-login.ts';
+import { invoke } from '../config/invocation.ts';
+
+async function listLogins(environment: Record<string, string>): Promise<string[]> {
+  const command = await invoke({ environment });
+  assert.ok(command.kind === 'serve');
+  assert.equal(command.settings.evaluation.isStatusOptional, undefined);
+  return listAuthorizations(addServerLogin(command.settings, undefined)).map((header) =>
+    header.startsWith('Basic ') ? atob(header.slice('Basic '.length)) : header,
+  );
+}
+
+test("one variable gives the sidecar a password for the system's own user, and another names a user", async () => {
+  const password = { QUORUM_PROBE_SERVER_PASSWORD: 'a:b c' };
+  const etcd = { ...password, QUORUM_PROBE_PROFILE: 'etcd' };
+  assert.deepEqual(await listLogins(etcd), ['root:a:b c']);
+  assert.deepEqual(await listLogins({ ...etcd, QUORUM_PROBE_SERVER_USER: 'monitor' }), [
+    'monitor:a:b c',
+  ]);
+  assert.deepEqual(await listLogins({ ...password, QUORUM_PROBE_PROFILE: 'vault' }), [
+    'Bearer a:b c',
+  ]);
+});
+
+test('a password with a final newline is tried without it and with it', async () => {
+  const logins = await listLogins({
+    QUORUM_PROBE_SERVER_PASSWORD: 'secret\n',
+    QUORUM_PROBE_PROFILE: 'redis-cluster',
+  });
+  assert.deepEqual(logins, ['default:secret', 'default:secret\n']);
+});
+
+test('a password on the command line and a user without a password are refused', async () => {
+  for (const inputs of [
+    { argv: ['--server-password=hunter2'] },
+    { argv: ['--server-user=monitor'] },
+  ]) {
+    const command = await invoke(inputs);
+    assert.ok(command.kind === 'refused');
+    assert.match(command.problem, /QUORUM_PROBE_SERVER_PASSWORD/);
+    assert.doesNotMatch(command.problem, /hunter2/);
+  }
+});
