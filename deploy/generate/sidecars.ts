@@ -16,6 +16,7 @@ import {
   type SidecarPlan,
   STATEFULSET_READINESS_SETTINGS,
 } from '../../src/cli/manifests/sidecar.ts';
+import { DEFAULT_QUERY_SOURCES } from '../../src/config/options.ts';
 import { readPackageVersion } from '../../src/util/version.ts';
 
 /** The Service and replicas are placeholders, which the component's `replacements` fill in. */
@@ -26,8 +27,8 @@ const COMPONENT_PLAN: SidecarPlan = {
   replicas: 1,
   firstOrdinal: 0,
   overrides: {},
-  ask: ['envoy'],
-  extendsStoredAsk: true,
+  ask: DEFAULT_QUERY_SOURCES,
+  usesDefaultSources: true,
   gate: false,
   hold: false,
   placement: 'container',
@@ -41,7 +42,6 @@ const HELM_PLAN: SidecarPlan = { ...COMPONENT_PLAN, service: 'zookeeper-headless
 /** The gate and the hold keep the whole list in one variable, so that an overlay can replace it. */
 const ASK_ALL_SOURCES: readonly Json[] = [
   { name: 'QUORUM_PROBE_ASK', value: 'server,peers,envoy' },
-  { name: 'QUORUM_PROBE_ALSO_ASK', $patch: 'delete' },
 ];
 
 /** Returns the generated files by their path below `deploy/`. */
@@ -67,7 +67,7 @@ export function generateSidecarFiles(): ReadonlyMap<string, string> {
 }
 
 function addGate(plan: SidecarPlan): SidecarPlan {
-  return { ...plan, ask: ['server', 'peers', 'envoy'], extendsStoredAsk: false, gate: true };
+  return { ...plan, ask: ['server', 'peers', 'envoy'], usesDefaultSources: false, gate: true };
 }
 
 function joinLines(all: readonly string[]): string {

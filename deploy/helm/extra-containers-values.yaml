@@ -30,8 +30,6 @@ extraContainers:
         value: zookeeper-headless.$(POD_NAMESPACE)
       - name: QUORUM_PROBE_REPLICAS
         value: "3"
-      - name: QUORUM_PROBE_ALSO_ASK
-        value: envoy
     startupProbe:
       tcpSocket:
         port: quorum-probe

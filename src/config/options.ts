@@ -487,7 +487,7 @@ export const INJECT_OPTIONS = {
     help: 'Add quorum-probe as a native sidecar container (Kubernetes 1.29 and newer).',
   }),
   ask: defineOption('ask', STATUS_QUERY_OPTIONS.ask.type, {
-    help: `The status sources that the sidecar queries over the network: ${QUERY_SOURCES.join(', ')}. The default is envoy, plus server with --gate or a login from --pod-login or --server-client-secret, and peers with --hold or --gate (unless --web-config-secret is set). envoy has no effect in a pod without an Istio proxy.`,
+    help: `The status sources that the sidecar queries: ${QUERY_SOURCES.join(', ')}, or none. The default is ${DEFAULT_QUERY_SOURCES.join(',')}, plus peers with --hold or --gate (unless --web-config-secret is set).`,
   }),
   listenHealth: defineOption('listen-health', createScalarOptionType(parsePort, 'PORT'), {
     help: "A separate port for the kubelet's probes and the preStop hook of --hold. It serves only health endpoints and never requires TLS or a password.",
@@ -514,7 +514,7 @@ export const INJECT_OPTIONS = {
     'server-client-secret',
     createScalarOptionType(parseSecretName, 'NAME'),
     {
-      help: 'Mount this Secret with the credentials and TLS settings for querying the server. Its key server.yaml holds tls_config and either basic_auth or authorization. The sidecar then queries the server by default.',
+      help: 'Mount this Secret with the credentials and TLS settings for querying the server. Its key server.yaml holds tls_config and either basic_auth or authorization.',
     },
   ),
   runAsUser: defineOption('run-as-user', RUN_AS_USER, {

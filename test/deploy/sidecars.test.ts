@@ -60,7 +60,7 @@ for (const path of SECOND) {
       firstOrdinal: 0,
       overrides: {},
       ask: [],
-      extendsStoredAsk: false,
+      usesDefaultSources: false,
       gate: false,
       hold: false,
       placement: 'container',

@@ -15,5 +15,3 @@ spec:
             # Envoy is queried only if the pod has an Istio proxy, and reveals faults in the mesh.
             - name: QUORUM_PROBE_ASK
               value: server,peers,envoy
-            - name: QUORUM_PROBE_ALSO_ASK
-              $patch: delete

@@ -15,8 +15,6 @@ spec:
             # Envoy is queried only if the pod has an Istio proxy, and reveals faults in the mesh.
             - name: QUORUM_PROBE_ASK
               value: server,peers,envoy
-            - name: QUORUM_PROBE_ALSO_ASK
-              $patch: delete
             # The headless Service must have publishNotReadyAddresses: true. A name without an address
             # then means that the pod does not exist.
             - name: QUORUM_PROBE_BOOTSTRAP

@@ -32,8 +32,6 @@ spec:
               value: service.$(POD_NAMESPACE)
             - name: QUORUM_PROBE_REPLICAS
               value: "1"
-            - name: QUORUM_PROBE_ALSO_ASK
-              value: envoy
           startupProbe:
             exec:
               command:

@@ -29,8 +29,6 @@
         value: service.$(POD_NAMESPACE)
       - name: QUORUM_PROBE_REPLICAS
         value: "1"
-      - name: QUORUM_PROBE_ALSO_ASK
-        value: envoy
     startupProbe:
       tcpSocket:
         port: quorum-probe

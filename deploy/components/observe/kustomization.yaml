@@ -4,9 +4,8 @@
 # If you patch the sidecar:
 # - Use a merge patch that names the container, because its index can change. Such a patch moves the
 #   sidecar in front of the server. If the pod uses Vault's injector, move it back as ../gate does.
-# - This component adds `envoy` to your own `ask` list. The gate and hold components set
-#   QUORUM_PROBE_ASK, which overrides envFrom and a configuration file, so patch that variable
-#   there, and keep `envoy` in it.
+# - The gate and hold components set QUORUM_PROBE_ASK, which overrides envFrom and a configuration
+#   file, so patch that variable there.
 # - The components set no CPU limit. Add one in a Guaranteed pod, or under a quota on CPU limits.
 # - Write the namespace in QUORUM_PROBE_SERVICE literally. kustomize moves a patched variable in
 #   front of POD_NAMESPACE, so $(POD_NAMESPACE) would not be expanded.

@@ -10,6 +10,3 @@ spec:
           env:
             - name: QUORUM_PROBE_PROFILE
               value: redis-cluster
-            # Only the server knows which nodes are masters, and whether every hash slot is served.
-            - name: QUORUM_PROBE_ALSO_ASK
-              value: server,envoy

@@ -3,9 +3,12 @@ import { CONTAINER_NAME } from '../../../src/cli/kubernetes/pods.ts';
 import { SIDECAR_RESOURCES } from '../../../src/cli/manifests/resources.ts';
 import {
   buildReadinessProbe,
+  buildSecurityContext,
   buildSidecarContainer,
+  buildVariables,
   buildVolumes,
   type Json,
+  SERVICE_ACCOUNT_TOKEN_MASK_MOUNT,
   SIDECAR_HTTP_PORT,
   SIDECAR_POD_LABEL,
   SIDECAR_USER_ID,
@@ -23,7 +26,7 @@ const PLAN: SidecarPlan = {
   firstOrdinal: 0,
   overrides: {},
   ask: ['server', 'peers', 'envoy'],
-  extendsStoredAsk: false,
+  usesDefaultSources: false,
   gate: true,
   hold: false,
   placement: 'container',
@@ -38,9 +41,8 @@ const COMMENTS: readonly (readonly [start: string, comment: string])[] = [
   ['minReadySeconds:', 'time to detect a fault before the next pod is replaced'],
   ['labels:', 'the included PodMonitor selects this label'],
   ['- name: zookeeper', 'your server; with the same probe, it is unready at once after a restart'],
-  ['- {name: QUORUM_PROBE_ENSEMBLE_SIZE', 'the number of members'],
-  ['- {name: QUORUM_PROBE_REPLICAS', 'the size of the ensemble'],
-  ['- {name: QUORUM_PROBE_ASK', 'also query the server, the other sidecars and any Istio proxy'],
+  ['- {name: QUORUM_PROBE_REPLICAS', 'the number of pods, which a first start needs'],
+  ['- {name: QUORUM_PROBE_ASK', 'also query the other sidecars'],
   ['- {name: QUORUM_PROBE_BOOTSTRAP', 'the headless Service publishes unready pods'],
   ['volumeMounts:', 'an empty volume hides the service account token'],
 ];
@@ -57,20 +59,26 @@ export function renderMonitoringContainer(): string {
     name: CONTAINER_NAME,
     image: PLAN.image,
     ports: [{ name: CONTAINER_NAME, containerPort: SIDECAR_HTTP_PORT }],
-    env: [{ name: 'QUORUM_PROBE_ENSEMBLE_SIZE', value: String(PLAN.replicas) }],
     resources: SIDECAR_RESOURCES,
-    // The restricted Pod Security level requires these two fields of each container. The pod can set the others.
-    securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } },
+    securityContext: buildSecurityContext(PLAN),
+    volumeMounts: [SERVICE_ACCOUNT_TOKEN_MASK_MOUNT],
   };
-  const template = { metadata: POD_METADATA, spec: { containers: [container] } };
-  return renderYamlBlock({ spec: { template } }, BLOCK_KEYS);
+  const spec = { containers: [container], volumes: buildVolumes(PLAN) };
+  return renderYamlBlock(
+    { spec: { ...STATEFULSET_READINESS_SETTINGS, template: { metadata: POD_METADATA, spec } } },
+    BLOCK_KEYS,
+  );
 }
 
 /** Renders the fields that `inject --gate` adds to a StatefulSet, for a reader to paste. */
 export function renderStatefulSetFields(): string {
+  // The sidecar finds its system, its pod's name and its addresses by itself.
+  const env = Object.entries(buildVariables(PLAN))
+    .filter(([name]) => name !== 'QUORUM_PROBE_PROFILE')
+    .map(([name, value]) => ({ name, value }));
   const containers = [
     { name: 'zookeeper', readinessProbe: buildReadinessProbe(SIDECAR_HTTP_PORT) },
-    buildSidecarContainer(PLAN),
+    { ...buildSidecarContainer(PLAN), env },
   ];
   const template = { metadata: POD_METADATA, spec: { containers, volumes: buildVolumes(PLAN) } };
   return renderYamlBlock(

@@ -185,7 +185,7 @@ function adviseOnAutoscaler(set: StatefulSet, objects: readonly unknown[]): Advi
  * masters vote, and a manifest cannot show which pods those are.
  */
 function adviseOnNonVotingReplicas(plan: SidecarPlan): Advice {
-  if (!needsStatusForVoters(plan) || hasLogin(plan)) return null;
+  if (!needsStatusForVoters(plan) || hasLogin(plan) || plan.usesDefaultSources) return null;
   const { title } = getBuiltInProfile(plan.profile);
   const consequence =
     'does not know the voters among more than three nodes. It then reports no margin, so the alerts on the margin cannot fire, and a node can stay ready although the cluster is down';

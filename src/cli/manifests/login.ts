@@ -47,7 +47,7 @@ export function adviseOnLogin(plan: SidecarPlan): Advice {
   if (login !== null) return createNote(`the sidecar reads ${describeLogin(login)}`);
   if (access === undefined && podLogin && !hasLogin(plan))
     return '--pod-login cannot derive a login, because the input has no pod template. If the server requires a password or TLS, add --server-client-secret';
-  if (access?.kind === 'unsupported' && ask.includes('server'))
+  if (access?.kind === 'unsupported' && ask.includes('server') && !plan.usesDefaultSources)
     return `${access.reason}. The sidecar judges the server by its connections, and the server may log the rejected requests. Remove server from --ask`;
   if (podLogin && !hasLogin(plan) && access !== undefined && !('needs' in access)) {
     const text = describeAccess(access, FALLBACK);

@@ -303,26 +303,31 @@ export function resolveSidecarSettings(
       validatePortOverrides(profile, portOverrideOptionType.parse(ports)),
     );
   }
-  const defaultSources: StatusQueryTarget[] = [];
   const hasPodLogin = options.podLogin && access?.kind === 'derived';
   const hasOwnLogin = serverClientSecret !== null || options.settings?.has('server-client-config');
-  if (gate || hasPodLogin || hasOwnLogin) defaultSources.push('server');
+  const needsServer = gate || hasPodLogin || hasOwnLogin;
   // With `--web-config-secret`, `--gate` does not enable queries between sidecars. These queries
   // would need the credentials in peers.yaml, and the Secret may lack that file.
   const hasWebConfig = webConfigSecret !== null || options.settings?.has('web-config');
-  if (hold || (gate && !hasWebConfig)) defaultSources.push('peers');
-  // If no option selects a source, the user may have stored a list elsewhere.
-  const extendsStoredAsk = ask === null && defaultSources.length === 0;
-  // Only the mesh proxy reveals a misconfiguration that will break the next leader election. The
-  // manifests often do not show the mesh, and the sidecar sends no request if there is no proxy.
-  defaultSources.push('envoy');
+  const needsPeers = hold || (gate && !hasWebConfig);
+  // A hook would wait in vain for a status that the server denies.
+  const isStatusDenied =
+    hold &&
+    !needsServer &&
+    access !== undefined &&
+    ('needs' in access || access.kind === 'unsupported');
+  const defaultSources: StatusQueryTarget[] = [
+    ...(isStatusDenied ? [] : ['server' as const]),
+    ...(needsPeers ? ['peers' as const] : []),
+    'envoy',
+  ];
   const plan = {
     ...options,
     ...members,
     profile: profileName,
     uid: runAsUser === 'none' ? null : (runAsUser ?? defaultUid),
     ask: ask?.filter((source) => source !== 'srvr' || profile.ownWord === 'srvr') ?? defaultSources,
-    extendsStoredAsk,
+    usesDefaultSources: ask === null && !needsServer && !needsPeers,
     access,
   };
   return withErrorContext(title, () => {

@@ -92,8 +92,8 @@ export interface MembershipConfig {
 export interface SidecarPlan extends SidecarOptions, MembershipConfig {
   readonly profile: string;
   readonly ask: readonly StatusQueryTarget[];
-  /** Whether `ask` extends a list from `envFrom` or a configuration file instead of replacing it. */
-  readonly extendsStoredAsk: boolean;
+  /** True if the container names no sources, so that the default or a list from `envFrom` or a file applies. */
+  readonly usesDefaultSources: boolean;
   /** The container's user and group ID, or `null` to leave them to the pod, the image or the platform. */
   readonly uid: number | null;
   /** What the server's status request needs. It is undefined if the pod template is not known. */
@@ -220,6 +220,12 @@ export const EMPTY_TOKEN_MOUNT_COMMENT = [
 export const SERVICE_ACCOUNT_TOKEN_MASK_VOLUME: JsonObject = {
   name: SERVICE_ACCOUNT_TOKEN_MASK_VOLUME_NAME,
   downwardAPI: {},
+};
+
+export const SERVICE_ACCOUNT_TOKEN_MASK_MOUNT: JsonObject = {
+  name: SERVICE_ACCOUNT_TOKEN_MASK_VOLUME_NAME,
+  mountPath: '/var/run/secrets/kubernetes.io/serviceaccount',
+  readOnly: true,
 };
 
 /** Returns the pod's login if the sidecar both may use it and has a use for it. */
@@ -352,11 +358,7 @@ export function buildSidecarContainer(plan: SidecarPlan): JsonObject {
     securityContext: buildSecurityContext(plan),
     ...plan.fitted,
     volumeMounts: [
-      {
-        name: SERVICE_ACCOUNT_TOKEN_MASK_VOLUME_NAME,
-        mountPath: '/var/run/secrets/kubernetes.io/serviceaccount',
-        readOnly: true,
-      },
+      SERVICE_ACCOUNT_TOKEN_MASK_MOUNT,
       ...listSecretMounts(plan).map(({ name, mountPath }) => ({ name, mountPath, readOnly: true })),
       ...(plan.fileMounts ?? []),
     ],
@@ -401,8 +403,7 @@ export function buildVariables(plan: SidecarPlan): Readonly<Record<string, strin
     QUORUM_PROBE_OBSERVERS: overrides.QUORUM_PROBE_OBSERVERS,
     QUORUM_PROBE_LEADER_SERVES: overrides.QUORUM_PROBE_LEADER_SERVES,
     QUORUM_PROBE_FIRST_ORDINAL: byService && firstOrdinal !== 0 && String(firstOrdinal),
-    [plan.extendsStoredAsk ? 'QUORUM_PROBE_ALSO_ASK' : 'QUORUM_PROBE_ASK']:
-      ask.length > 0 && ask.join(','),
+    QUORUM_PROBE_ASK: !plan.usesDefaultSources && (ask.join(',') || 'none'),
     QUORUM_PROBE_LISTEN_HEALTH: healthPort !== null && String(healthPort),
     QUORUM_PROBE_WEB_CONFIG:
       webConfigSecret !== null && `${WEB_FOLDER}/${WEB_CONFIG_SECRET_KEYS.web}`,
