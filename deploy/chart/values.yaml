@@ -6,7 +6,8 @@ scrape:
   # PodMonitor or ConfigMap
   kind: PodMonitor
   interval: 15s
-  # Labels that your Prometheus selects PodMonitors by.
+  # Labels that your Prometheus selects PodMonitors by. If there are none, `helm install` takes them from
+  # the cluster's Prometheus. Set them for `helm template` and Argo CD, which cannot read the cluster.
   labels: {}
 
 # The alerting and recording rules.
@@ -14,7 +15,7 @@ rules:
   enabled: true
   # PrometheusRule or ConfigMap
   kind: PrometheusRule
-  # Labels that your Prometheus selects rules by.
+  # Labels that your Prometheus selects rules by. The default is found in the same way.
   labels: {}
   # The URL of your copy of deploy/RUNBOOK.md. Alerts and dashboards link to it. Without one, they have no
   # link, and each alert gives the `quorum-probe explain` command that prints its remedy.

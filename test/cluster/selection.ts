@@ -34,6 +34,7 @@ const NODE_ONLY = [
   'drills-majority.test.ts',
   'drills-upgraded.test.ts',
   'dual-stack.test.ts',
+  'first-steps.test.ts',
   'network-policies.test.ts',
   'nodes.test.ts',
   'simulation.test.ts',

@@ -64,37 +64,84 @@ test("the guide's pasted YAML turns a plain StatefulSet into a valid gated one",
   }
 });
 
-const TARGET = { job: 'quorum-probe', pod: 'zookeeper-0' };
-const MEMBER_ALERT = {
-  exp_labels: TARGET,
-  exp_annotations: { summary: 'No sidecar confirms that zookeeper-0 is in a working quorum.' },
+const ENSEMBLE = { namespace: 'data', ensemble: 'db' };
+const PAGE = {
+  exp_labels: { ...ENSEMBLE, severity: 'critical' },
+  exp_annotations: {
+    summary: 'No sidecar confirms that db accepts writes. /healthz on port 4888 names the cause.',
+  },
 };
-const ABSENCE_ALERT = {
-  exp_labels: { job: TARGET.job },
-  exp_annotations: { summary: 'No sidecar confirms that any member is in a working quorum.' },
+const ABSENCE_PAGE = {
+  exp_labels: { job: 'quorum-probe', severity: 'critical' },
+  exp_annotations: { summary: PAGE.exp_annotations.summary.replace('db', 'any ensemble') },
+};
+const TICKET = {
+  exp_labels: { ...ENSEMBLE, severity: 'warning' },
+  exp_annotations: {
+    summary:
+      'A member of db is missing or out of the quorum. /healthz?verbose on port 4888 names the cause.',
+  },
 };
 
-for (const [behavior, inQuorum, up, alerts] of [
-  ['is silent for a healthy member', '1 1 1 1', '1 1 1 1', []],
-  ['is silent during an election', '1 1 0 0', '1 1 1 1', []],
-  ['fires without a quorum', '1 0 0 0', '1 1 1 1', [MEMBER_ALERT]],
-  ['fires if the state is unknown', '1 NaN NaN NaN', '1 1 1 1', [MEMBER_ALERT]],
-  ['fires if a sidecar does not respond', '1 stale', '1 0 0 0', [MEMBER_ALERT]],
-  ['keeps firing if the sidecar fails in an outage', '0 0 0 stale', '1 1 1 0', [MEMBER_ALERT]],
-  ['fires if all sidecars vanish', '1 stale', '1 stale', [ABSENCE_ALERT]],
+/**
+ * Each letter is a minute of one pod: in a quorum (1), out (0), unknown (?), in a quorum with blocked writes (b)
+ * or with a missing peer (p), with a sidecar that does not respond (d), or without a pod (-).
+ */
+function toSeries(history: string, index: number) {
+  const labels = `job="quorum-probe",namespace="data",ensemble="db",pod="db-${index}"`;
+  const define = (series: string, read: (letter: string) => number, absentIn = 'd-') => ({
+    series,
+    values: [...history]
+      .map((letter) => (absentIn.includes(letter) ? 'stale' : read(letter)))
+      .join(' '),
+  });
+  return [
+    define(`up{${labels}}`, (letter) => Number(letter !== 'd'), '-'),
+    define(`quorum_probe_in_quorum{${labels}}`, (letter) =>
+      letter === '?' ? Number.NaN : Number(letter !== '0'),
+    ),
+    define(`quorum_probe_voters{${labels}}`, () => 3),
+    define(`quorum_probe_writes_blocked{${labels}}`, (letter) => Number(letter === 'b')),
+    define(`quorum_probe_finding{code="peer-missing",${labels}}`, (letter) =>
+      Number(letter === 'p'),
+    ),
+  ];
+}
+
+const WORKING = '11111111';
+
+for (const [behavior, pods, pages, tickets] of [
+  ['are silent for a healthy ensemble', [WORKING, WORKING, WORKING], [], []],
+  ['are silent during an election', ['11111110', '11111110', '11111110'], [], []],
+  ['are silent during a rollout', ['111111-0', '1111-111', '1-011111'], [], []],
+  ['page without a quorum', ['11111000', '11111000', '11111---'], [PAGE], []],
+  ['page if every state is unknown', ['11111???', '11111???', '11111ddd'], [PAGE], []],
+  ['page for blocked writes', ['11111bbb', WORKING, WORKING], [PAGE], []],
+  ['page if all sidecars vanish', ['11111---', '11111---', '11111---'], [ABSENCE_PAGE], []],
+  ['raise a ticket for a member that is out', ['10000000', WORKING, WORKING], [], [TICKET]],
+  [
+    'raise a ticket for a sidecar that does not respond',
+    ['1ddddddd', WORKING, WORKING],
+    [],
+    [TICKET],
+  ],
+  ['raise a ticket for the missing pod of a voter', ['1-------', WORKING, WORKING], [], [TICKET]],
+  [
+    'raise a ticket for the missing pod of a replica',
+    ['1ppppppp', WORKING, WORKING, '1-------'],
+    [],
+    [TICKET],
+  ],
 ] as const) {
-  test(`the main README's alerting rule ${behavior}`, { skip: skipWithout('promtool') }, (t) => {
+  test(`the main README's alerting rules ${behavior}`, { skip: skipWithout('promtool') }, (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'quorum-probe-readme-'));
     t.after(() => rmSync(folder, { recursive: true }));
-    const labels = `{job="${TARGET.job}",pod="${TARGET.pod}"}`;
     const scenario = {
-      interval: '30s',
-      input_series: [
-        { series: `quorum_probe_in_quorum${labels}`, values: inQuorum },
-        { series: `up${labels}`, values: up },
-      ],
+      interval: '1m',
+      input_series: pods.flatMap(toSeries),
       alert_rule_test: [
-        { eval_time: '90s', alertname: 'ZooKeeperMemberOutOfQuorum', exp_alerts: alerts },
+        { eval_time: '7m', alertname: 'EnsembleRejectsWrites', exp_alerts: pages },
+        { eval_time: '7m', alertname: 'EnsembleLacksMember', exp_alerts: tickets },
       ],
     };
     const suite = { rule_files: ['rules.yaml'], evaluation_interval: '30s', tests: [scenario] };

@@ -160,6 +160,7 @@ export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
         'deploy/alertmanager-guide.test.ts',
         'deploy/alertmanager.test.ts',
         'deploy/lift-gate.test.ts',
+        'deploy/chart-labels.test.ts',
         'deploy/chart.test.ts',
         'deploy/dashboard-values.test.ts',
         'deploy/paging/',

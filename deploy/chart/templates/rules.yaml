@@ -11,10 +11,7 @@ kind: PrometheusRule
 metadata:
   name: {{ include "quorum-probe.name" $ }}
   labels:
-    {{- include "quorum-probe.labels" $ | nindent 4 }}
-    {{- with .labels }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+    {{- include "quorum-probe.selectedLabels" (dict "root" $ "value" "rules" "selector" "rule") | nindent 4 }}
 spec:
   {{- $text | fromYaml | toYaml | nindent 2 }}
 {{- else }}

@@ -10,10 +10,7 @@ kind: PodMonitor
 metadata:
   name: {{ include "quorum-probe.name" $ }}
   labels:
-    {{- include "quorum-probe.labels" $ | nindent 4 }}
-    {{- with .labels }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+    {{- include "quorum-probe.selectedLabels" (dict "root" $ "value" "scrape" "selector" "podMonitor") | nindent 4 }}
 spec:
   {{- toYaml $monitor.spec | nindent 2 }}
 {{- else }}

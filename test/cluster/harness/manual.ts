@@ -84,6 +84,11 @@ export function readPastedStatefulSet(step: 'monitoring' | 'readiness'): string 
   return `apiVersion: apps/v1\nkind: StatefulSet\nmetadata: {name: zookeeper}\n${readYamlOfStep(step)}\n`;
 }
 
+/** Returns the YAML with which the README gives the monitoring container a password. */
+export function readPasswordVariables(): string {
+  return readCodeBlocks('README.md', README_STEPS.monitoring, 'yaml')[1] ?? '';
+}
+
 /** Returns the text of the README's Prometheus rule file. */
 export function readAlertRuleFile(): string {
   return readYamlOfStep('alert');

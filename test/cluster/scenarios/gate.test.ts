@@ -9,7 +9,7 @@ import { runKubectl, startApi } from '../harness/kubernetes.ts';
 import { readPastedStatefulSet } from '../harness/manual.ts';
 import { dropNamespace, makeNamespace } from '../harness/namespace.ts';
 import { apply, renderExample } from '../harness/overlay.ts';
-import { loadReadmeAlert } from '../harness/readme-alert.ts';
+import { loadReadmeAlerts } from '../harness/readme-alert.ts';
 import { expectReadmeOutput } from '../harness/readme-commands.ts';
 import { startTimeline, type Timeline } from '../harness/timeline.ts';
 
@@ -58,13 +58,16 @@ clusterCase(
   "the README's manifests, curl commands and alert work as printed",
   async () => {
     const monitored = await installReadmeStep('monitoring');
-    const alert = await loadReadmeAlert(monitored);
+    const alert = await loadReadmeAlerts(monitored);
     await alert.waitUntilInactive();
     await runKubectl(monitored.namespace, ['scale', 'statefulset/zookeeper', '--replicas=1']);
     // The rule waits for a minute before it fires, and the next step of the README uses that time.
     const gated = await installReadmeStep('readiness');
     await dropNamespace(gated.namespace);
-    const summary = await alert.waitForLostQuorum('zookeeper-0');
+    const summary = await alert.waitFor(
+      'EnsembleRejectsWrites',
+      'quorum_probe_in_quorum{pod="zookeeper-0"} == 0',
+    );
     const survivor = await getPod(monitored.namespace, 'zookeeper-0');
     assert.ok(isReady(survivor), 'the monitoring container must not make its pod unready');
     await alert.stop();
