@@ -2,7 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { queryServerOnce } from '../../../src/collectors/server/query.ts';
 import { createZooKeeperAdapter } from '../../../src/collectors/zookeeper/adapter.ts';
-import { type LogProgress, recordLogCounters } from '../../../src/collectors/zookeeper/log-progress.ts';
+import {
+  type LogProgress,
+  recordLogCounters,
+} from '../../../src/collectors/zookeeper/log-progress.ts';
 import { zookeeper } from '../../../src/profiles/zookeeper.ts';
 import { startFakeZooKeeper } from './fake-zookeeper.ts';
 

@@ -94,7 +94,10 @@ test('the number of entries is not paired with a later position', async (t) => {
   const { commit, poll, server } = await startPolling(t);
   commit();
   const { commits } = (await poll()).status;
-  assert.deepEqual([commits?.position, commits?.entries], [`0x${server.zxid.toString(16)}`, undefined]);
+  assert.deepEqual(
+    [commits?.position, commits?.entries],
+    [`0x${server.zxid.toString(16)}`, undefined],
+  );
 });
 
 test('a server that keeps not serving is asked with every poll at first, and then every 10 s', async (t) => {

@@ -68,7 +68,9 @@ export async function createEnsemble(
             `--pod-ip=${pod.address}`,
           ];
       // A test that names no source checks what the sockets show alone.
-      const sources = extra.some((argument) => /^--(?:also-)?ask\b/.test(argument)) ? [] : ['--ask=none'];
+      const sources = extra.some((argument) => /^--(?:also-)?ask\b/.test(argument))
+        ? []
+        : ['--ask=none'];
       const args = [`--profile=${system.profile}`, ...defaults, ...sources, ...extra];
       return startAgents((added, name) =>
         startAgent(code, directory, pod, [...args, ...added], options.agentRuntime?.(pod), name),
