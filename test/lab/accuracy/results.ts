@@ -83,7 +83,7 @@ export function scorePhase(phase: Phase, samplers: readonly Sampler[]): PhaseRes
       victim === undefined
         ? null
         : {
-            passive: measureDetection(phase, victim, 'passive'),
+            default: measureDetection(phase, victim, 'default'),
             gated: measureDetection(phase, victim, 'gated'),
           },
     readyDelaysSeconds: samplers

@@ -11,13 +11,13 @@ import type { MemberScrapes, Scrape } from './alerts/recording.ts';
 import type { MemberHistory, Sample } from './score.ts';
 import { type EnsembleSpec, PROBES, type ProbeName } from './types.ts';
 
-export const PROBE_PORTS = { gated: AGENT_PORT, passive: AGENT_PORT + 1 } as const;
+export const PROBE_PORTS = { gated: AGENT_PORT, default: AGENT_PORT + 1 } as const;
 
 /** Either verdict is defensible for a member whose writes are slower than this. */
 const SLOW_WRITE_MS = 2000;
 const CHECK_INTERVAL_MS = 2000;
 /** Reports are expensive, and detection times are only summarized for the gated probe. */
-const REPORT_INTERVALS_MS = { gated: 1000, passive: 4000 };
+const REPORT_INTERVALS_MS = { gated: 1000, default: 4000 };
 const SCRAPE_INTERVAL_MS = 5000;
 /** This is Prometheus' default `scrape_timeout`. */
 const SCRAPE_TIMEOUT_MS = 10_000;
@@ -83,7 +83,7 @@ export function startSampler(member: Member, spec: EnsembleSpec): Sampler {
     member,
     writes,
     checks,
-    reports: { passive: sampleReports(member, 'passive'), gated: sampleReports(member, 'gated') },
+    reports: { default: sampleReports(member, 'default'), gated: sampleReports(member, 'gated') },
     scrapes: sampleMetrics(member, metricsPort),
     async pauseWrites(durationMs) {
       pause = sleep(durationMs);

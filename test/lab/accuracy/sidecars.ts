@@ -13,22 +13,20 @@ export interface ProbeBuild {
   readonly gateArguments: readonly string[];
 }
 
-/** Starts the passive and the gated sidecar of one member. */
+/** Starts both sidecars of one member. The default one gets only its port, because they share the pod. */
 export function startSidecars(spec: EnsembleSpec, place: Place, build: ProbeBuild): RunningProcess {
-  const start = (probe: ProbeName): RunningProcess => {
-    const extra = spec.buildProbeArguments?.(place, probe) ?? [];
-    const args = [
-      `--profile=${spec.profile}`,
-      `--listen=${PROBE_PORTS[probe]}`,
-      ...(hasMemberList(extra)
-        ? []
-        : buildMemberArguments(spec, listKnownPods(place, spec.initialSize))),
-      ...(probe === 'gated' ? build.gateArguments : []),
-      ...extra,
-    ];
+  const start = (probe: ProbeName, settings: readonly string[]): RunningProcess => {
+    const args = [`--listen=${PROBE_PORTS[probe]}`, ...settings];
     return startAgent(build.directory, place.directory, place.pod, args, undefined, probe);
   };
-  return combineProcesses(start('passive'), start('gated'));
+  const extra = spec.buildProbeArguments?.(place) ?? [];
+  const members = hasMemberList(extra)
+    ? []
+    : buildMemberArguments(spec, listKnownPods(place, spec.initialSize));
+  return combineProcesses(
+    start('default', []),
+    start('gated', [`--profile=${spec.profile}`, ...members, ...build.gateArguments, ...extra]),
+  );
 }
 
 /** As after a real scale-up, only the added members know about the added members. */

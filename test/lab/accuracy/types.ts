@@ -7,8 +7,8 @@ import type { Requirement } from '../harness/requirements.ts';
 import type { Place, System } from '../harness/system.ts';
 import type { Sampler } from './sampler.ts';
 
-/** Each member has two probes: one without `--ask`, and one with the gate's settings. */
-export const PROBES = ['passive', 'gated'] as const;
+/** Each member has two probes: one without any setting, and one with the gate's settings. */
+export const PROBES = ['default', 'gated'] as const;
 export type ProbeName = (typeof PROBES)[number];
 
 export interface AccuracySystem {
@@ -38,8 +38,8 @@ export interface EnsembleSpec extends System {
   /** The port of the server's own `/metrics`, which is recorded beside the sidecar's. */
   readonly metricsPort?: number;
   createClient(place: Place): MemberClient;
-  /** Extra probe arguments. `--members` or `--members-file` replaces the default member list. */
-  buildProbeArguments?(place: Place, probe: ProbeName): readonly string[];
+  /** Extra arguments of the gated probe. `--members` or `--members-file` replaces the default member list. */
+  buildProbeArguments?(place: Place): readonly string[];
 }
 
 export interface PhaseOptions {

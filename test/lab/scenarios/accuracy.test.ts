@@ -15,7 +15,7 @@ test('readiness matches committed writes during a few seeded faults', { skip }, 
   const phases = results.flatMap((result) => result.phases);
   const timelines = phases.map(({ timeline }) => timeline).join('\n');
   assert.deepEqual(listFailures(results), [], timelines);
-  assert.deepEqual(listFailures(results, 'passive'), [], timelines);
+  assert.deepEqual(listFailures(results, 'default'), [], timelines);
   assert.equal(phases.length, options.faultCount);
   assert.ok(
     phases.some(({ scores: { tcp } }) => tcp !== undefined && hasLastingError(tcp)),
