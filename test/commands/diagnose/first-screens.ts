@@ -16,8 +16,6 @@ const CHANGING_COMMAND =
 interface FirstScreen {
   /** The code of the first cause. */
   readonly cause: string;
-  /** Another code that would be equally right as the first cause. */
-  readonly alternativeCause?: string;
   /** The text that proves the cause, if possible in the words of the server or of Kubernetes. */
   readonly proof: RegExp;
   readonly fix: RegExp;
@@ -164,10 +162,8 @@ const POD_SCREENS = {
     fix: /lower the requests/,
     commands: ROLLBACK,
   },
-  // Both causes are only suspected, and their order varies while the server starts. Each names the limit.
   'cpu-throttled': {
     cause: 'cpu-throttled',
-    alternativeCause: 'revision-changed',
     proof: /20m/,
     fix: /resources\.limits\.cpu/,
     commands: ROLLBACK,
@@ -378,7 +374,7 @@ export async function assertFirstScreen(folder: string, expected: FirstScreen): 
     .map((line) => line.trim())
     .filter((line) => known.has(line));
   assert.notEqual(code, 0, out);
-  assert.ok([expected.cause, expected.alternativeCause].includes(causes[0]?.code ?? ''), out);
+  assert.equal(causes[0]?.code, expected.cause, out);
   assert.match(screen, expected.proof, out);
   assert.match(screen, expected.fix, out);
   assert.deepEqual(

@@ -6,7 +6,6 @@ import { hasRole } from '../../problems/causes.ts';
 import type { ChangeHistory } from '../collect/change-history.ts';
 import { isDnsError } from './causes/dns-causes.ts';
 import { findFailedDataServer, isContainerFailing } from './containers.ts';
-import { isWaitingForPeers } from './copies.ts';
 import {
   type AnalysisContext,
   type EvaluatedMember,
@@ -38,12 +37,14 @@ export type ComparedMember = ChangeHistory['pods'][number] &
     readonly unreadyMs: number | null;
     /** The longest time for which the server can have been restarting in a loop. Null if it is in none. */
     readonly loopMs: number | null;
-    readonly hasCrashed: boolean;
+    readonly hasServerExited: boolean;
     /** True if the pod crashes, or if a reported fault keeps it from starting. */
     readonly cannotStart: boolean;
     /** True if the running server has worked, so that neither its spec nor its configuration keeps it from joining. */
     readonly hasServerWorked: boolean;
-    /** True if the server has worked, or if the pod ran for a long time before it failed. */
+    /** True if any run of the server has joined the ensemble in this pod. */
+    readonly hasJoined: boolean;
+    /** True if the running server has worked, or if the pod ran for a long time before it failed. */
     readonly hasWorked: boolean;
   };
 
@@ -103,12 +104,17 @@ export function classifyMembers(
         hasJustRejoined(member),
       unreadyMs,
       loopMs,
-      hasCrashed: hasCrashed(member),
+      hasServerExited: Boolean(findServerContainerState(member)?.lastExit),
       cannotStart: hasCrashed(member) || isStoppedByFault(member, own),
       hasStarted: details.containers.some((one) => one.isRunning || one.lastExit !== null),
       hasOwnFault: loop !== undefined || hasOwnFault(member, own, state),
       mayHoldOnlyCopy: mayHoldOnlyCopy(member, context),
       hasServerWorked,
+      hasJoined:
+        hasServerWorked ||
+        isInQuorum(member) === true ||
+        member.log?.state === 'joined' ||
+        typeof member.sidecarState?.lastHealthyFrom === 'string',
       hasWorked:
         hasServerWorked ||
         (loopMs !== null && (ageMs ?? 0) - loopMs > RELATED_WITHIN_MS) ||
@@ -201,7 +207,6 @@ function determineState(
   if (inQuorum === null) return isBlamed && member.ready === false ? 'blamed' : 'undecided';
   if (hasCrashed(member) || (isMemberDown(member) && causes.some(isConfirmedCause)))
     return 'failing';
-  if (!isBlamed && !hasCause('hung') && isWaitingForPeers(member, context)) return 'undecided';
   const hasContact = hasCause('member-syncing') || member.server?.state === 'serving';
   if (!hasContact && serverAgeMs > chooseStartGraceMs(member)) return 'failing';
   // A pod that is old enough to be blamed for a fault is old enough to be compared.

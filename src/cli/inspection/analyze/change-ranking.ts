@@ -1,7 +1,6 @@
 /**
- * Places the changes among the ranked causes. A change that separates the failing pods from the working ones is
- * strong evidence: it follows a confirmed cause, but precedes suspicions and repairs to the data. A change that
- * only coincides in time ranks below every cause that names a fault, and is a note beside an observed one.
+ * Places the changes among the ranked causes. A change that shows the fault follows a named cause, but precedes
+ * symptoms and repairs to the data. Any other change is only mentioned, below every cause that names a fault.
  */
 
 import { createStep } from '../../../problems/steps.ts';
@@ -10,36 +9,17 @@ import { listCauseSteps } from '../../problems/cause-remedies.ts';
 import { hasRole, hasTrait } from '../../problems/causes.ts';
 import { type Change, findChanges } from './causes/change-causes.ts';
 import { advisesChangingData } from './causes/volume-causes.ts';
+import { showsFault } from './change-evidence.ts';
 import type { ChangeContext } from './change-members.ts';
 import type { AnalysisContext } from './evaluate-member.ts';
 import { adviseReplacingOutdatedPods } from './pod-replacement.ts';
 import { classifyEvidence, isWarningOrCritical, mayDiscardWrites, shareMember } from './ranking.ts';
 import type { DiagnosedProblem } from './schema.ts';
 
-const NETWORK_FIELDS = /^(?:labels|annotations|hostNetwork|initContainers|containers\[[^\]]*\]:)/;
-const STORAGE_FIELDS = /volume|\.image:/;
-
-/**
- * The fields that usually cause a fault, or null if a change to a pod rarely does. A change to other
- * fields ranks below the fault, but it is still reported, because this table cannot be complete.
- */
-const RELEVANT_FIELDS: ReadonlyMap<string, RegExp | null> = new Map([
-  ['node-not-ready', null],
-  ['storage-class-missing', null],
-  ['service-missing', null],
-  ['pod-not-selected', null],
-  ['image-pull-failed', /image|serviceAccount/],
-  ['volume-mount-failed', /volume|securityContext|^configmap/],
-  [
-    'pod-unschedulable',
-    /resources|node|affinity|tolerations|topology|volumes|host|ClassName|schedul|^labels/,
-  ],
-  ['disk-full', STORAGE_FIELDS],
-  ['corrupt-snapshot', STORAGE_FIELDS],
-  ['partition', NETWORK_FIELDS],
-  ['partial-partition', NETWORK_FIELDS],
-  ['one-way-loss', NETWORK_FIELDS],
-]);
+const AWAIT_EVIDENCE = createStep(
+  'check',
+  'Revert the change only if a log or an event points to it. If a server is still starting, run diagnose again after two minutes, and replace no other pod meanwhile.',
+);
 
 export function isChange({ code }: DiagnosedProblem): boolean {
   return hasTrait(code, 'names-change');
@@ -50,34 +30,18 @@ export function addChanges(
   analysis: AnalysisContext,
   context: ChangeContext,
 ): readonly DiagnosedProblem[] {
-  const { members } = context;
   const changes = findChanges(context);
-  const fault = ranked.find(
-    (cause) =>
-      !cause.follows &&
-      !isSymptom(cause, analysis) &&
-      cause.severity === 'critical' &&
-      (hasRole(cause.code, 'cause') || cause.certainty === 'confirmed'),
+  const faults = ranked.filter(isWarningOrCritical);
+  const likely = changes.filter((change) => showsFault(change, faults, context));
+  const isExplained = faults.some(
+    (cause) => cause.severity === 'critical' && !cause.follows && !isSymptom(cause, analysis),
   );
-  // If a server worked at first and now has the fault too, the fault began after that server had started.
-  const affectsProvenServer = members.some(
-    ({ name, hasServerWorked, hasOwnFault }) =>
-      hasServerWorked && !hasOwnFault && fault?.members.includes(name),
-  );
-  // If no pod with the change can start, the change is the only lead to the origin of that fault.
-  const isOnlyLead = (change: DiagnosedProblem): boolean =>
-    !affectsProvenServer &&
-    members.every(({ name, cannotStart }) => cannotStart || !change.members.includes(name));
-  const isStrong = ({ problem, timing }: Change): boolean =>
-    timing === 'separates' ||
-    (timing === 'coincides' && (fault === undefined || isOnlyLead(problem)));
-  const likely = changes.filter(
-    (change) => isStrong(change) && !isUnrelated(change.problem, ranked),
-  );
-  const isObserved = fault !== undefined && classifyEvidence(fault, analysis) === 'observed';
+  // A server that writes alone usually has a wrong setting, so the change then remains a lead.
+  const isCoincidence = ({ timing, hasJoined }: Change): boolean =>
+    timing === 'coincides' && (isExplained || hasJoined) && !faults.some(mayDiscardWrites);
   const unlikely = changes
     .filter((change) => !likely.includes(change))
-    .map((change) => weakenChange(change, isObserved));
+    .map((change) => mentionChange(change, isCoincidence(change)));
   const causes = ranked
     .map((cause) => withdrawRolloutAdvice(cause, context))
     .map((cause) => postponeRepair(cause, changes, analysis));
@@ -85,7 +49,6 @@ export function addChanges(
     causes,
     likely.map(({ problem }) => problem),
     analysis,
-    context,
   );
   // The plan for a lone writer continues with the next cause after its backup.
   const next = inserted.find((cause) => !mayDiscardWrites(cause));
@@ -113,7 +76,6 @@ function insertLikelyChanges(
   causes: readonly DiagnosedProblem[],
   changes: readonly DiagnosedProblem[],
   analysis: AnalysisContext,
-  compared: ChangeContext,
 ): readonly DiagnosedProblem[] {
   if (changes.length === 0) return causes;
   const explained = causes.map((cause) =>
@@ -125,58 +87,22 @@ function insertLikelyChanges(
   const isRepair =
     advisesChangingData(first, analysis.profile) &&
     changes.some((change) => shareMember(change, first));
-  // If only a suspected fault shows that the members fail, the change is no more certain than that fault.
-  const isOnlyEvidence = !compared.members.some(
-    ({ name, state }) =>
-      state === 'failing' && changes.some(({ members }) => members.includes(name)),
-  );
   const staysFirst =
     classifyEvidence(first, analysis) === 'data-risk' ||
-    (!isRepair && (first.certainty === 'confirmed' || isOnlyEvidence));
+    (!isRepair && (first.certainty === 'confirmed' || hasRole(first.code, 'cause')));
   return explained.toSpliced(staysFirst ? 1 : 0, 0, ...changes);
 }
 
-/** Keeps a change that probably is not the cause, because it is still what sets the failing pods apart. */
-function weakenChange({ problem, timing }: Change, isFaultObserved: boolean): DiagnosedProblem {
+/** Names a change without its commands. It is a warning if it sets the failing pods apart, or is the only lead. */
+function mentionChange({ problem, timing }: Change, isCoincidence: boolean): DiagnosedProblem {
   const fields = problem.evidence.map((line) => line.split(': ', 1)[0]).join(', ');
-  if (timing === 'restores') {
-    return {
-      ...problem,
-      severity: 'info',
-      summary: `The pod template was rolled back recently, which changed ${fields}.`,
-      steps: [createStep('check', 'Undo the rollback only if the pods worked before it.')],
-    };
-  }
-  if (timing === 'coincides' && isFaultObserved) {
-    return {
-      ...problem,
-      severity: 'info',
-      summary: `Only the timing links the failure to this change: ${fields}.`,
-      steps: [createStep('check', 'Revert the change only if it has led to the first cause.')],
-    };
-  }
-  return timing === 'too-early'
-    ? {
-        ...problem,
-        severity: 'warning',
-        steps: [
-          createStep(
-            'check',
-            'Run diagnose again after two minutes, because the member may still join. Replace no other pod until it has joined.',
-          ),
-        ],
-      }
-    : {
-        ...problem,
-        severity: 'warning',
-        steps: [
-          createStep(
-            'check',
-            'Continue only if the other causes do not explain the failure, or if this change led to them.',
-          ),
-          ...problem.steps,
-        ],
-      };
+  const steps = timing === 'missed' ? problem.steps : [AWAIT_EVIDENCE];
+  if (timing !== 'restores' && !isCoincidence) return { ...problem, severity: 'warning', steps };
+  const summary =
+    timing === 'restores'
+      ? `The pod template was rolled back recently, which changed ${fields}.`
+      : `Only the timing links the failure to this change: ${fields}.`;
+  return { ...problem, severity: 'info', summary, steps };
 }
 
 /** A wrong setting can make intact data look damaged, and a repair would then hide the mistake. */
@@ -186,23 +112,14 @@ function postponeRepair(
   { profile }: AnalysisContext,
 ): DiagnosedProblem {
   const codes = changes
-    .filter(({ problem, timing }) => timing !== 'distant' && shareMember(problem, cause))
+    .filter(({ timing, hasJoined }) => timing === 'separates' || !hasJoined)
+    .filter(({ problem }) => shareMember(problem, cause))
     .map(({ problem }) => problem.code);
   if (codes.length === 0 || !advisesChangingData(cause, profile)) return cause;
   const check = `Rule out ${joinWithAnd([...new Set(codes)])} before you write or move any data, because a repair would hide a mistake in that change.`;
   // The remedy for a split brain starts by stopping the clients, which cannot wait.
   const position = hasTrait(cause.code, 'discards-writes') ? 1 : 0;
   return { ...cause, steps: cause.steps.toSpliced(position, 0, createStep('check', check)) };
-}
-
-function isUnrelated(change: DiagnosedProblem, causes: readonly DiagnosedProblem[]): boolean {
-  return causes.some(({ code, follows, members }) => {
-    const fields = RELEVANT_FIELDS.get(code);
-    if (fields === undefined || follows) return false;
-    const hasSameMembers =
-      members.length === 0 || change.members.every((name) => members.includes(name));
-    return hasSameMembers && !change.evidence.some((line) => fields?.test(line));
-  });
 }
 
 /** A rollout would spread a revision that is not known to work, whether or not it is the cause. */

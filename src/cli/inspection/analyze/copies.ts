@@ -48,19 +48,6 @@ function computeMajority({ members, voterList }: AnalysisContext): number {
   return voterList ? getMajority(voterList) : computeMajorityThreshold(members.length);
 }
 
-/** Returns true if the server runs, but too many voters are down for it to join, whatever its revision is. */
-export function isWaitingForPeers(member: EvaluatedMember, context: AnalysisContext): boolean {
-  const voters = context.members.filter(
-    ({ name }) => context.voterList?.voters.includes(name) ?? true,
-  );
-  const runningCount = voters.filter((voter) => !isMemberDown(voter)).length;
-  // Missing pods do not excuse an unready one. With OrderedReady, the controller waits for it before
-  // it creates the others. With any policy, a faulty template can also prevent their creation.
-  const mayBlockPeers = member.ready === false && voters.some(({ phase }) => phase === 'Absent');
-  const isMajorityDown = runningCount < Math.min(voters.length, computeMajority(context));
-  return !isMemberDown(member) && !mayBlockPeers && isMajorityDown;
-}
-
 function hasLostData(member: EvaluatedMember): boolean {
   const hasLoggedDamage = [member.log, member.dataLog].some((log) => {
     const signature = log?.match?.signature;

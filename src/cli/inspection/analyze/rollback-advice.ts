@@ -15,9 +15,8 @@ export function adviseRollback(
   { history: { set, revisions }, members, cluster }: ChangeContext,
   failing: readonly ComparedMember[],
   target: string,
-  isGuess: boolean,
 ): Step[] {
-  const deletion = adviseDeletion(failing, isGuess);
+  const deletion = adviseDeletion(failing);
   if (set === null)
     return [createStep('change-template', 'Revert the change to the template.'), deletion];
   if (failing.every(({ revision }) => revision !== set.updateRevision)) {
@@ -29,10 +28,7 @@ export function adviseRollback(
   const number =
     revisions.find(({ name }) => name === target)?.number ??
     `"$(kubectl get controllerrevision ${quoteShellArgument(target)}${flag} -o 'jsonpath={.revision}')"`;
-  // After a wrong guess, a rolling update would replace running servers that only lack their quorum.
-  const replaced = members.filter(
-    ({ mayVote, isDown, revision }) => (mayVote || (isGuess && !isDown)) && revision !== target,
-  );
+  const replaced = members.filter(({ mayVote, revision }) => mayVote && revision !== target);
   const undo = createStep('change-template', 'Roll back the template.', {
     commands: [
       `kubectl rollout undo ${formatStatefulSetTarget({ name: set.name, namespace: cluster.namespace })} --to-revision=${number}`,
@@ -47,7 +43,6 @@ export function adviseConfigMapRestore(
   { cluster }: ChangeContext,
   failing: readonly ComparedMember[],
   { name, owner }: { readonly name: string; readonly owner: ObjectOwner | null },
-  isGuess: boolean,
 ): Step[] {
   const edit = createStep(
     'change-setting',
@@ -59,7 +54,7 @@ export function adviseConfigMapRestore(
       pods: [],
     },
   );
-  return [adaptToOwner(edit, owner), adviseDeletion(failing, isGuess)];
+  return [adaptToOwner(edit, owner), adviseDeletion(failing)];
 }
 
 export function advisePodRestore(
@@ -79,23 +74,13 @@ export function advisePodRestore(
       'configure',
       'If an admission webhook or a LimitRange set these fields, correct it.',
     ),
-    adviseDeletion(failing, false),
+    adviseDeletion(failing),
   ];
 }
 
-/**
- * The controller replaces no pod with OnDelete, and a rolling update waits for an unready pod. If the change is only a
- * guess, a pod without a fault of its own is kept.
- */
-function adviseDeletion(failing: readonly ComparedMember[], isGuess: boolean): Step {
-  const faulty = failing.filter(({ exists, hasOwnFault }) => !exists || hasOwnFault || !isGuess);
-  if (faulty.some(({ exists }) => exists) || faulty.length === failing.length)
-    return { ...REPLACE_PODS, pods: faulty.map(({ name }) => name) };
-  return createStep(
-    'replace-pods',
-    'Only the timing points to this change, so keep the pods until their logs or events confirm it. A pod gets the restored settings when it is replaced.',
-    { pods: [] },
-  );
+/** The controller replaces no pod with OnDelete, and a rolling update waits for an unready pod. */
+function adviseDeletion(failing: readonly ComparedMember[]): Step {
+  return { ...REPLACE_PODS, pods: failing.map(({ name }) => name) };
 }
 
 function adaptToOwner({ commands, ...step }: Step, owner: ObjectOwner | null): Step {

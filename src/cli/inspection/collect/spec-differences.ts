@@ -38,6 +38,15 @@ export function listSpecDifferences(before: PodTemplate, after: PodTemplate): st
     .map((line) => sanitizeLine(line));
 }
 
+/** Returns the line that `listSpecDifferences` gives if its two arguments are swapped. */
+export function reverseDifference(line: string): string {
+  return line
+    .replace(/^([^ ]*): (added|removed)/, (_, path, verb) =>
+      verb === 'added' ? `${path}: removed` : `${path}: added`,
+    )
+    .replace(/^([^ ]*): (.*) -> (.*)$/, '$1: $3 -> $2');
+}
+
 function compareValues(path: string, before: unknown, after: unknown): string[] {
   if (isDeepStrictEqual(before ?? null, after ?? null)) return [];
   const [old, current] = [listChildren(path, before), listChildren(path, after)];

@@ -204,10 +204,9 @@ test('a repaired template is not rolled back while its first pod only waits for 
     );
   };
   assert.deepEqual(listCommandsIf({ ready: true }), []);
-  // No server waits for members without a vote.
-  assert.match(listCommandsIf({ ready: true, observers: ['zk-1', 'zk-2'] }).join(), /rollout undo/);
-  // An unready pod can keep the controller from creating the others.
-  assert.match(listCommandsIf({ ready: false }).join(), /rollout undo/);
+  // A server that runs and has never crashed shows no fault in its revision.
+  assert.deepEqual(listCommandsIf({ ready: true, observers: ['zk-1', 'zk-2'] }), []);
+  assert.deepEqual(listCommandsIf({ ready: false }), []);
 });
 
 test('a server that has restarted and rejoined during the diagnosis is not deleted', async (t) => {

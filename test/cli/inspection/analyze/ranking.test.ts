@@ -96,12 +96,12 @@ function failWithoutCause(lastHealthyFrom: string | null) {
   });
 }
 
-test('a guess from timing alone neither deletes a pod nor starts a rolling update', async (t) => {
-  const [first] = (await diagnoseSaved(t, 'quota-after-upgrade', failWithoutCause(null))).causes;
-  assert.equal(first?.code, 'revision-changed');
+test('a change that only the timing links to the failure is named without a command', async (t) => {
+  const { causes, summary } = await diagnoseSaved(t, 'quota-after-upgrade', failWithoutCause(null));
+  assert.match(summary, /new revision/);
   assert.deepEqual(
-    first.commands?.map((command) => command.split(' ')[1]),
-    ['patch', 'rollout'],
+    causes.filter(isChange).map(({ severity, commands }) => [severity, commands]),
+    [['warning', undefined]],
   );
 });
 

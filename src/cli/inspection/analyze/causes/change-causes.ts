@@ -1,6 +1,7 @@
 /** Finds the changes that separate the failing members from the working ones, whatever the fault is. */
 import { createStep } from '../../../../problems/steps.ts';
 import { joinWithAnd } from '../../../../util/pure/lists.ts';
+import { reverseDifference } from '../../collect/spec-differences.ts';
 import { type ChangeContext, type ComparedMember, RELATED_WITHIN_MS } from '../change-members.ts';
 import { createDiagnosedProblem } from '../evaluate-member.ts';
 import { adviseConfigMapRestore, advisePodRestore, adviseRollback } from '../rollback-advice.ts';
@@ -17,11 +18,15 @@ type Timing =
   /** The members have just received the change, and may still join. */
   | 'too-early'
   /** The members have worked as they are now. */
-  | 'distant';
+  | 'distant'
+  /** Only the working members have the change. */
+  | 'missed';
 
 export interface Change {
   readonly problem: DiagnosedProblem;
   readonly timing: Timing;
+  /** True if a server has joined the ensemble with the change. */
+  readonly hasJoined: boolean;
 }
 
 /** Charts put the checksum of their Secret into an annotation, so that a new password replaces the pods. */
@@ -37,14 +42,16 @@ const DOWNGRADE_CAUTION = createStep(
 
 /**
  * A member that works between its restarts counts as failing, unless a change separates it from members that
- * do not work at all. Those have the graver fault, and the restarts may be an effect of it.
+ * cannot start at all. Those have the graver fault, and the restarts may be an effect of it.
  */
 export function findChanges(context: ChangeContext): Change[] {
   const members = context.members.map(
     (one): ComparedMember => (one.loopMs === null ? one : { ...one, state: 'working' }),
   );
   const graver = compareMembers({ ...context, members });
-  return graver.some(({ timing }) => timing === 'separates') ? graver : compareMembers(context);
+  const stopped = members.filter(({ cannotStart, loopMs }) => cannotStart && loopMs === null);
+  const isSeparated = stopped.length > 0 && graver.some(({ timing }) => timing === 'separates');
+  return isSeparated ? graver : compareMembers(context);
 }
 
 function compareMembers(context: ChangeContext): Change[] {
@@ -56,7 +63,7 @@ function compareMembers(context: ChangeContext): Change[] {
     ...[...revisions].flatMap((revision) => findRevisionChange(context, revision)),
     ...findMissedRevision(context),
     ...findConfigMapChanges(context),
-    ...(shareTemplate ? findDifferingPod(context) : []),
+    ...(shareTemplate ? findDifferingPods(context) : []),
   ];
 }
 
@@ -88,19 +95,17 @@ function findRevisionChange(context: ChangeContext, revision: string): Change[] 
     members: listNames(failing),
     headline: `${subject} on a new revision${summarizeFields(fields ?? [])}`,
     summary: `${subject} on the new revision ${revision}. ${comparison}`,
-    cause:
-      timing !== 'coincides'
-        ? 'The pod template changed, and no working pod has the change.'
-        : 'The change is suspected only because the failure began soon after it.',
+    cause: 'The pod template changed, and no working pod has the change.',
     evidence: fields ?? ['The fields are unknown, because the revisions were not read.'],
     steps: [
       ...(hasNewImage && reference === undefined ? [DOWNGRADE_CAUTION] : []),
       ...(hasNewSecret ? [SECRET_CAUTION] : []),
-      ...adviseRollback(context, failing, target, timing === 'coincides'),
+      ...adviseRollback(context, failing, target),
     ],
   });
   const restores = timing === 'coincides' && wasCreatedBefore(context, revision, target);
-  return [{ problem, timing: restores ? 'restores' : timing }];
+  const hasJoined = changed.some((one) => one.hasJoined || one.hasWorked);
+  return [{ problem, timing: restores ? 'restores' : timing, hasJoined }];
 }
 
 /**
@@ -144,7 +149,7 @@ function findMissedRevision({ history, members }: ChangeContext): Change[] {
     ],
     evidence: fields,
   });
-  return [{ problem, timing: 'distant' }];
+  return [{ problem, timing: 'missed', hasJoined: true }];
 }
 
 /** After a rollback, a stuck pod keeps a revision that is neither the current nor the updated one. */
@@ -191,27 +196,35 @@ function findConfigMapChanges(context: ChangeContext): Change[] {
       summary: `${headline}${others.length === 0 ? '' : `, and after ${joinWithAnd(listNames(others))} started`}.`,
       cause: `The new content of the ConfigMap ${timing === 'separates' ? 'is the likely' : 'may be the'} cause, because no working server has started with it.`,
       evidence: [`configmap/${map.name}: last written ${formatAge(map.ageMs)} ago`],
-      steps: adviseConfigMapRestore(context, failing, map, timing === 'coincides'),
+      steps: adviseConfigMapRestore(context, failing, map),
     });
-    return { problem, timing };
+    const hasJoined = timing === 'distant' || changed.some((one) => one.hasServerWorked);
+    return { problem, timing, hasJoined };
   });
 }
 
-function findDifferingPod(context: ChangeContext): Change[] {
-  const [member, ...more] = context.members.filter((one) => !isWorking(one));
-  if (member === undefined || member.state === 'undecided') return [];
-  if (more.length > 0 || member.uniqueFields.length === 0) return [];
+/** Reports a pod that differs from all others, if it is the only one that fails, or the only one that starts. */
+function findDifferingPods(context: ChangeContext): Change[] {
+  const unhealthy = context.members.filter((one) => !isWorking(one));
+  const [odd, ...more] =
+    unhealthy.length === 1 ? unhealthy : context.members.filter((one) => !one.cannotStart);
+  if (odd === undefined || more.length > 0 || odd.uniqueFields.length === 0) return [];
+  const failing = unhealthy.length === 1 ? unhealthy : unhealthy.filter((one) => one !== odd);
+  if (failing.some(({ state }) => state === 'undecided')) return [];
+  const fails = failing.every(isFailingOrBlamed);
+  const fields = failing.includes(odd) ? odd.uniqueFields : odd.uniqueFields.map(reverseDifference);
+  const reference = failing.includes(odd) ? 'the working pods' : odd.name;
   const problem = createDiagnosedProblem({
     code: 'pod-spec-differs',
     certainty: 'suspected',
-    members: [member.name],
-    headline: `${member.name} differs from the working pods${summarizeFields(member.uniqueFields)}`,
-    summary: `${member.name} ${isFailingOrBlamed(member) ? 'fails' : 'has not joined yet'}, and its spec differs in fields on which all working pods agree.`,
-    cause: 'A person, an operator or an admission controller has changed this pod.',
-    evidence: member.uniqueFields,
-    steps: advisePodRestore(context, [member]),
+    members: listNames(failing),
+    headline: `${formatSubject(failing, 'differ')} from ${reference}${summarizeFields(fields)}`,
+    summary: `${formatSubject(failing, fails ? 'fail' : 'start')} with a spec that differs from that of ${reference}, although the template is the same.`,
+    cause: 'A person, an operator or an admission controller has changed a pod.',
+    evidence: fields,
+    steps: advisePodRestore(context, failing),
   });
-  return [{ problem, timing: isFailingOrBlamed(member) ? 'separates' : 'too-early' }];
+  return [{ problem, timing: fails ? 'separates' : 'too-early', hasJoined: false }];
 }
 
 /**
@@ -236,8 +249,6 @@ function selectAffected(
     return { failing: changed.filter(({ state }) => state === 'joining'), timing: 'too-early' };
   }
   if (failsWithoutChange(changed, others, changeAgeMs)) return none;
-  const started = changed.filter(({ isDown, hasCrashed }) => !isDown || hasCrashed);
-  if (started.length > 0 && started.every(({ hasServerWorked }) => hasServerWorked)) return none;
   const soonAfter = recent.filter(({ unreadyMs, loopMs, ageMs }) => {
     const sinceMs = changeAgeMs ?? ageMs;
     return sinceMs !== null && sinceMs - Math.max(unreadyMs ?? 0, loopMs ?? 0) <= RELATED_WITHIN_MS;

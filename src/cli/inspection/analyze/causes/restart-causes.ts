@@ -12,10 +12,6 @@ import { explainProbeKill, PROBE_KILL } from './event-causes.ts';
 import { advisesChangingData } from './volume-causes.ts';
 
 const SIGTERM_EXIT_CODE = 143;
-const REVERT_ADVICE = createStep(
-  'note',
-  'If the restarts began with a change to the pod template or the configuration, revert that change and replace the pods.',
-);
 
 /** `fromStatus` is the explanation that the container's status gives by itself, such as an OOM kill. */
 export function explainRestartLoop(
@@ -76,7 +72,6 @@ function explainExitCode(
           `Compare the probes and the events in kubectl describe pod ${quoteShellArgument(name)}.`,
         ),
         ...PROBE_KILL.steps,
-        REVERT_ADVICE,
       ],
       evidence: [],
     };
@@ -89,13 +84,10 @@ function explainExitCode(
     cause: mayBeProbe
       ? 'The server exits by itself, or the kubelet stops it because a liveness or startup probe fails.'
       : 'The server exits by itself, or another process kills it. The container has no liveness or startup probe.',
-    steps: [
-      ...listCauseSteps('restart-loop', {
-        POD: quoteShellArgument(name),
-        CONTAINER: quoteShellArgument(container.name),
-      }),
-      REVERT_ADVICE,
-    ],
+    steps: listCauseSteps('restart-loop', {
+      POD: quoteShellArgument(name),
+      CONTAINER: quoteShellArgument(container.name),
+    }),
     evidence: exitLog?.unrecognized ?? exitLog?.match?.lines ?? exitLog?.tail ?? [],
   };
 }
