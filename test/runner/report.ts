@@ -2,6 +2,7 @@ import { relative } from 'node:path';
 import { Readable } from 'node:stream';
 import type { TestEvent } from 'node:test/reporters';
 import { spec } from 'node:test/reporters';
+import { format } from 'node:util';
 import type { TestFailure } from './retries.ts';
 
 /** Tests that were skipped, counted by the reason they gave. */
@@ -40,7 +41,8 @@ export async function* summarize(events: AsyncIterable<TestEvent>): AsyncGenerat
 
 function formatFailure({ name, file, line, details }: TestFailure): string {
   const { cause } = details.error;
-  const text = cause instanceof Error ? (cause.stack ?? cause.message) : String(cause);
+  // An error that cannot be cloned arrives from the test's process as an object without a prototype.
+  const text = cause instanceof Error ? (cause.stack ?? cause.message) : format(cause);
   const place = file === undefined ? '' : ` (${relative('', file)}:${line})`;
   return `FAILED ${name}${place}\n${text.replaceAll(/^/gm, '  ')}\n\n`;
 }
