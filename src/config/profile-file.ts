@@ -1,13 +1,17 @@
 import { listClientPorts, type Profile, type QuorumRule } from '../model/profile.ts';
 import { profileSchema } from '../model/profile-schema.ts';
-import { parseYamlFile } from './config-file.ts';
+import { parseYamlFile, withPasteHint } from './config-file.ts';
 import { upgradeProfile, upgradeProfileSyntax } from './upgrade-profile.ts';
 import { formatTypoSuggestion, quote, UsageError } from './usage-error.ts';
 import { validatePortOverrides } from './values.ts';
 
 /** Parses and validates a custom profile. Throws a UsageError that names the file and the field. */
 export function readProfileFile(file: string, text: string): Profile {
-  const parsed = profileSchema.safeParse(upgradeProfileSyntax(parseYamlFile(file, text)));
+  return withPasteHint(text, () => parseProfile(file, parseYamlFile(file, text)));
+}
+
+function parseProfile(file: string, document: unknown): Profile {
+  const parsed = profileSchema.safeParse(upgradeProfileSyntax(document), { reportInput: true });
   if (!parsed.success) {
     const [issue] = parsed.error.issues;
     throw new UsageError(
@@ -67,6 +71,8 @@ function describeIssue(issue: Issue): string {
     const [key = ''] = issue.keys;
     return `${field === '' ? 'the profile' : field} has an unknown key ${quote(key)}; remove it, or see "quorum-probe schema profile" for the keys`;
   }
+  if (issue.code === 'invalid_type' && issue.input === undefined && field !== '')
+    return `${field} is missing, and ${issue.message}; add it, or check its indentation`;
   return `${field === '' ? 'the profile' : field}: ${issue.message}`;
 }
 

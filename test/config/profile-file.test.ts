@@ -38,7 +38,10 @@ for (const name of ['zookeeper', 'rabbitmq', 'etcd'] as const) {
       ready: read.ready,
       checkedAgainst: null,
       dataCheck: 'vote',
-      ports: now.ports.map(({ clientLimit, usesHttp, ...port }) => ({ ...port, heartbeat: null })),
+      ports: now.ports.map(({ clientLimit, usesHttp, tlsPorts, ...port }) => ({
+        ...port,
+        heartbeat: null,
+      })),
       advice: {
         listenEverywhere,
         memberList,
@@ -106,7 +109,7 @@ test('reports errors in the legacy profile format', () => {
     [
       /perPair:\n +least: 1\n +usual: 2/,
       'perPair: null',
-      'ports[1].links.perPair: must be a mapping of connection counts, such as {least: 1, usual: 1}',
+      'ports[1].links.perPair is missing, and must be a mapping of connection counts, such as {least: 1, usual: 1}; add it, or check its indentation',
     ],
     [
       'links: mesh-both-ways',
@@ -164,8 +167,8 @@ const REFUSALS: readonly (readonly [string, string | RegExp, string, string])[] 
     'name: Etcd',
     'name: must start with a letter and consist of at most 31 lowercase letters, digits and dashes',
   ],
-  [ETCD, 'title: etcd', 'title: 7', 'title: must be a string'],
-  [ETCD, 'title: etcd\n', '', 'title: must be a string'],
+  [ETCD, 'title: etcd', 'title: 7', 'title is missing, and must be a string'],
+  [ETCD, 'title: etcd\n', '', 'title is missing, and must be a string'],
   [ETCD, '- 2380', '- 23800000', 'ports[1].ports[0]: must be a port number from 1 to 65535'],
   [ETCD, '- 2380', '- peer', 'ports[1].ports[0]: must be a port number'],
   [
@@ -202,7 +205,7 @@ const REFUSALS: readonly (readonly [string, string | RegExp, string, string])[] 
     ETCD,
     /perPair:\n +least: 1\n +usual: 2/,
     'perPair: null',
-    'ports[1].links.perPair: must be a mapping of connection counts, such as {least: 1, usual: 1}',
+    'ports[1].links.perPair is missing, and must be a mapping of connection counts, such as {least: 1, usual: 1}; add it, or check its indentation',
   ],
   [ETCD, 'ownWord: null', 'ownWord: ruok', 'ownWord: must be one of: srvr'],
   [ETCD, 'least: 1', 'least: 0', 'ports[1].links.perPair.least: must be at least 1'],
@@ -234,7 +237,12 @@ const REFUSALS: readonly (readonly [string, string | RegExp, string, string])[] 
   [ETCD, 'port: peer', 'port: per', 'quorum.port: no port has the role "per"; did you mean peer?'],
   [ETCD, 'voters: fixed', 'voters: all', 'quorum.voters: must be one of: fixed, moving'],
   [ETCD, 'role: peer', 'role: client', 'ports: two entries have the role "client"; rename one'],
-  [ETCD, 'title: client port', 'titel: client port', 'ports[0].title: must be a string'],
+  [
+    ETCD,
+    'title: client port',
+    'titel: client port',
+    'ports[0].title is missing, and must be a string',
+  ],
   [
     ETCD,
     'name: etcd',
@@ -312,4 +320,13 @@ test('names the option if the profile file cannot be read', async () => {
     problem:
       '--profile-file: cannot read "nowhere": there is no such file; specify a readable YAML file',
   });
+});
+
+test('a missing key is called missing, and a no-break space is named as a possible cause', () => {
+  const file = new URL('../fixtures/profiles/old-form-etcd.yaml', import.meta.url);
+  const text = readFileSync(file, 'utf8');
+  const read = (edited: string) => () => readProfileFile('p.yaml', edited);
+  assert.throws(read(text.replace(/^title:.*\n/m, '')), /p\.yaml: title is missing/);
+  assert.throws(read(text.replace(/^title:/m, 'title\u00a0:')), /no-break space/);
+  assert.throws(read(text.replace(/^title:.*/m, 'title: 5')), /title: must be a string/);
 });
