@@ -274,9 +274,14 @@ export const STATUS_QUERY_OPTIONS = {
     help: 'TLS settings and credentials for status requests to the server: a YAML file with tls_config and either basic_auth or authorization.',
     helpByCommand: { serve: 'The sidecar reloads the file when it changes.' },
   }),
-  serverPassword: defineOption('server-password', createScalarOptionType(String, 'TEXT'), {
-    help: 'The password or token for status requests to the server. Set it only as the variable QUORUM_PROBE_SERVER_PASSWORD, from a secretKeyRef. It replaces the login of --server-client-config.',
-  }),
+  // A password is not trimmed, because its whitespace may be part of it.
+  serverPassword: defineOption(
+    'server-password',
+    { ...createStringOptionType('TEXT'), parse: String },
+    {
+      help: 'The password or token for status requests to the server. Set it only as the variable QUORUM_PROBE_SERVER_PASSWORD, from a secretKeyRef. It replaces the login of --server-client-config.',
+    },
+  ),
   serverUser: defineOption('server-user', createStringOptionType('NAME'), {
     help: "The user for that password. The default is the system's built-in user. If the system has none, the password is sent as a token.",
   }),

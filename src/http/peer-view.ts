@@ -27,7 +27,6 @@ function selectFieldsForPeers(report: Report): object {
     inQuorum,
     ready,
     verdict,
-    readiness: { state: report.readiness.state },
     stopping: stopping && { state: stopping.state },
     quorum: { size: quorum.size, votes: quorum.votes, ...shared },
     ensemble: { voters: report.ensemble.voters },

@@ -398,7 +398,7 @@ const scan = z.strictObject({
     'The number of sockets that the kernel reported twice during the scan.',
   ),
   truncated: flag.describe(
-    'True if sockets were dropped because there were more than `--scan-row-cap`, or if the input has truncated addresses.',
+    'True if sockets were dropped because there were more than the limit of the table, or if the input has truncated addresses.',
   ),
   error: nullableText.describe('Why the latest scan failed; null if it succeeded.'),
   listing: listing

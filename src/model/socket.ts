@@ -233,7 +233,7 @@ export type FullyScannedPorts = 'every-port' | ReadonlySet<number>;
  */
 export type SocketScanCompleteness =
   | { readonly kind: 'whole' }
-  /** The pod had more sockets than `--scan-row-cap` allows, so some were dropped. */
+  /** The pod had more sockets than the table may hold, so some were dropped. */
   | { readonly kind: 'truncated'; readonly listenersMissing: boolean }
   /**
    * The sockets come from the output of a tool such as netstat or ss, which may omit the listening

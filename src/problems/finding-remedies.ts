@@ -102,7 +102,7 @@ export const FINDING_REMEDIES = {
   'client-connection-limit':
     'Find the client (`kubectl get pod -A -o wide`) and fix or restart it. If the connections are legitimate, raise CONNECTION_LIMIT.',
   'server-login-rejected':
-    'Set `QUORUM_PROBE_SERVER_PASSWORD` from a Secret, run `inject --pod-login` to use the login of the server container, or provide valid read-only credentials with `--server-client-config`. The option `--server-client-secret` of `inject` mounts them from a Secret.',
+    'Pass the password in `QUORUM_PROBE_SERVER_PASSWORD` with a `secretKeyRef`, run `inject --pod-login` to use the login of the server container, or provide valid read-only credentials with `--server-client-config`. The option `--server-client-secret` of `inject` mounts them from a Secret.',
   'server-status-incomplete':
     "Give the login the permissions that deploy/PROFILES.md lists for this system. If it has them, read the server's log.",
   'server-status-lost':

@@ -96,7 +96,7 @@ test('the kubectl plugin prints the version', () => {
 });
 
 test('a configuration file may end with a separator and use either spelling of a boolean', async () => {
-  const argv = ['--config=qp.yaml'];
+  const argv = ['--config=qp.yaml', '--profile=zookeeper'];
   const expected = await invoke({ argv, file: 'bootstrap: false\nleader-serves: no\n' });
   assert.equal(expected.kind, 'serve');
   for (const end of ['', '---', '---\r\n', '--- # end\n\n# note\n---\n'])

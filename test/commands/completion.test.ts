@@ -33,7 +33,7 @@ test("completes a command's options and their values", () => {
   assert.deepEqual(listCompletions('serve', '--output', ''), listCompletions('serve', ''));
   assert.deepEqual(listCompletions('inject', '--ga'), ['--gate']);
   assert.deepEqual(listCompletions('--profile', 'zoo'), ['zookeeper']);
-  assert.deepEqual(listCompletions('--profile', 'au'), []);
+  assert.deepEqual(listCompletions('--profile', 'au'), ['auto']);
   for (const command of ['scan', 'diagnose', 'inject']) {
     assert.deepEqual(listCompletions(command, '--profile', 'au'), ['auto']);
   }
@@ -59,7 +59,7 @@ test('an option that takes a value never completes to flags', () => {
   assert.deepEqual(listCompletions('scan', '--input', ''), []);
   assert.deepEqual(listCompletions('diagnose', '--log', ''), []);
   assert.deepEqual(listCompletions('--replicas', ''), []);
-  assert.deepEqual(listCompletions('--ask', ''), ['server', 'srvr', 'envoy', 'peers']);
+  assert.deepEqual(listCompletions('--ask', ''), ['server', 'srvr', 'envoy', 'peers', 'none']);
   assert.deepEqual(listCompletions('--ask', 'server,p'), ['server,peers']);
   assert.deepEqual(listCompletions('scan', '--mesh', 'li'), ['linkerd']);
   assert.deepEqual(listCompletions('--bootstrap', ''), ['true', 'false']);

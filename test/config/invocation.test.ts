@@ -21,7 +21,8 @@ async function resolveScan(...argv: readonly string[]) {
 }
 
 test('runs serve with the defaults if there are no arguments', async () => {
-  const { evaluation, ...rest } = await resolveServe();
+  const { evaluation, resolveForSystem, ...rest } = await resolveServe();
+  assert.ok(resolveForSystem, 'the system is recognized later');
   assert.equal(evaluation.profile.name, 'zookeeper');
   assert.deepEqual(
     { ...evaluation, profile: null, ...rest },
@@ -62,10 +63,13 @@ test('runs serve with the defaults if there are no arguments', async () => {
       webConfig: null,
       peerClientConfig: null,
       serverClientConfig: null,
+      serverPassword: null,
+      serverUser: null,
       serverStatusPort: null,
       logLevel: 'info',
       runbookUrl: null,
-      ask: [],
+      ask: ['server', 'envoy'],
+      isStatusOptional: true,
       ignored: [],
       procRoot: '/proc',
       socketSource: 'auto',

@@ -22,17 +22,6 @@ const REFUSALS: readonly (readonly [TestInputs, string])[] = [
   [flags('completion'), 'completion: a shell name is required; specify bash or zsh'],
   [flags('completion', 'fish'), 'completion: "fish" is not supported; specify bash or zsh'],
   [flags('--profile=zk'), '--profile: "zk" is not a built-in profile; did you mean zookeeper?'],
-  ...[flags('--profile=auto'), flags('serve', '--profile', 'auto')].map(
-    (given) =>
-      [
-        given,
-        '--profile: serve does not support auto, because the sidecar must export metrics before the server opens the ports that would identify it; specify a profile, such as zookeeper',
-      ] as const,
-  ),
-  [
-    variable('QUORUM_PROBE_PROFILE', 'auto'),
-    'QUORUM_PROBE_PROFILE: serve does not support auto, because the sidecar must export metrics before the server opens the ports that would identify it; specify a profile, such as zookeeper',
-  ],
   [
     flags('profiles', '--show', 'auto'),
     '--show: "auto" is not a built-in profile; run "quorum-probe profiles" to list the profiles',

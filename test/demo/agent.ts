@@ -49,7 +49,7 @@ export function buildAgentArguments(options: AgentOptions): string[] {
     `--ports=client=${ports.client},quorum=${ports.quorum},election=${ports.election}`,
     `--settle=${options.settleMs}ms`,
     `--listen=${options.listen}`,
-    ...(options.ask === undefined ? [] : [`--ask=${options.ask}`]),
+    `--ask=${options.ask ?? 'none'}`,
     ...(options.envoyAdmin === undefined ? [] : [`--envoy-admin=${options.envoyAdmin}`]),
     '--log-level=error',
   ];

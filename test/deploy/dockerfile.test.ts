@@ -67,7 +67,8 @@ test('the Node.js releases that the README names are those of image, package and
   assert.equal(image, builder);
   assert.ok(readme.includes(`The image ships Node.js ${image}.`), image);
   assert.ok(readme.includes(`and ${image} are supported`), image);
-  assert.ok(readme.includes(`${engines.node.replace('>=', '')} and newer`), engines.node);
+  const oldest = engines.node.match(/\d+\.\d+/g) ?? [];
+  assert.ok(readme.includes(`${oldest.join(' and ')} also work`), engines.node);
   assert.ok(readme.includes(`${tested} is tested`), tested);
 });
 

@@ -73,9 +73,11 @@ for (const line of expectations) {
           : wanted.some((each) => problemCodes.includes(each)),
         `${args.join(' ')}: ${problemCodes}`,
       );
+      // Without the server's status, a missing node may have held the only copy of a shard.
+      const impaired = system === 'redis-cluster' ? 'unknown' : 'degraded';
       assert.equal(
         report.verdict,
-        report.ready ? (problemCodes.length ? 'degraded' : 'healthy') : 'broken',
+        report.ready ? (problemCodes.length ? impaired : 'healthy') : 'broken',
       );
     }
   });

@@ -52,6 +52,7 @@ test('an additional port of the same owner distinguishes two systems with the sa
   assert.deepEqual(detectSystemFromListeningPorts([listenOn([9200, 9300])]), {
     kind: 'unclear',
     profiles: ['elasticsearch', 'opensearch'],
+    by: 'ports 9200 and 9300 listen',
     why: 'ports 9200 and 9300 listen, which elasticsearch and opensearch use',
   });
   assert.deepEqual(
@@ -71,6 +72,7 @@ test('ports that belong to different owners do not identify a system', () => {
     {
       kind: 'unclear',
       profiles: ['etcd'],
+      by: 'ports 2379 and 2380 listen',
       why: 'ports 2379 and 2380 listen, which is not enough to recognize the system',
     },
   );
@@ -86,6 +88,7 @@ test('two systems in one pod or in two members are both reported', () => {
   assert.deepEqual(both, {
     kind: 'unclear',
     profiles: ['zookeeper', 'nifi'],
+    by: 'ports 3888, 8443 and 11443 listen',
     why: 'ports 3888, 8443 and 11443 listen, which zookeeper and nifi use',
   });
   const apart = detectSystemFromListeningPorts([listenOn([2181, 3888]), listenOn([2379, 2380])]);
@@ -107,6 +110,7 @@ test('a port that other programs also use does not identify a system', () => {
   assert.deepEqual(detectSystemFromListeningPorts([listenOn([4369])]), {
     kind: 'unclear',
     profiles: ['rabbitmq'],
+    by: 'port 4369 listens',
     why: 'port 4369 listens, which is not enough to recognize the system',
   });
   assert.equal(detectSystemFromListeningPorts([listenOn([9092, 9093])]).kind, 'unclear');

@@ -22,15 +22,12 @@ function readDeployFile(path: string): string {
 }
 
 for (const [name, text] of MONITORING_MANIFESTS) {
-  test(`${name} adds envoy to a stored ask list`, async () => {
+  test(`${name} has the default sources, and leaves an ask list as it is`, async () => {
     const variables = text.matchAll(/name: (\w+_ASK)\n +value: "?([^"\n]*)/g);
     const env = Object.fromEntries([...variables].map(([, key = '', value]) => [key, value]));
-    const all = 'server,peers,envoy';
-    assert.equal(await resolveSources(env), 'envoy');
-    assert.equal(await resolveSources(env, 'ask: [server, peers]'), all);
-    // The container's env overrides envFrom, and an overlay overrides the container's env.
-    assert.equal(await resolveSources(env, '', { QUORUM_PROBE_ASK: 'server,peers' }), all);
-    assert.equal(await resolveSources({ ...env, QUORUM_PROBE_ASK: all }), all);
+    assert.equal(await resolveSources(env), 'server,envoy');
+    assert.equal(await resolveSources(env, 'ask: [server, peers]'), 'server,peers');
+    assert.equal(await resolveSources(env, '', { QUORUM_PROBE_ASK: 'none' }), '');
   });
 }
 

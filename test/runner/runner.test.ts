@@ -144,3 +144,17 @@ test('a run prints each failure with its location and cause, and the totals', as
   assert.match(text, /^FAILED breaks \(a\.test\.ts:1\)\n {2}Error: 3 is not 4\n/);
   assert.match(text, /\n1 tests passed and 1 failed in \d+ s\n {2}failed: breaks\n$/);
 });
+
+test('a run prints a failure whose cause has no prototype', async () => {
+  async function* events(): AsyncGenerator<TestEvent> {
+    const cause = Object.assign(Object.create(null), { message: '3 is not 4' });
+    const error = Object.assign(new Error('1 test failed'), { cause });
+    yield {
+      type: 'test:fail',
+      data: { ...place, name: 'breaks', details: { duration_ms: 1, error } },
+    };
+  }
+  let text = '';
+  for await (const part of summarize(events())) text += part;
+  assert.match(text, /3 is not 4/);
+});

@@ -8,7 +8,7 @@ import { isSameServerTarget, type ServerTarget } from './connection.ts';
 
 /**
  * The pauses after the first rejections of a request without a login. They allow five requests in the first
- * hour, because OpenSearch's limiter blocks an address after ten. The first two are short, because a single
+ * hour, because a common limiter blocks an address after ten. The first two are short, because a single
  * closed connection proves little.
  */
 const FIRST_PAUSES_MS = [1_000, 5_000, 60_000, 900_000];

@@ -180,7 +180,7 @@ function summarizeReport(
   resolveName: MemberAliasResolver,
 ): EnsembleMember['report'] {
   const { schema, role, inQuorum, ready, verdict, quorum, peers } = report;
-  // Older quorum-probe releases do not report a voter list, so fall back to their member list. It
+  // A report has no voter list if that list was too long to read, so fall back to its member list. It
   // is used only if its length equals the number of voters.
   const listed = report.voters ?? [name, ...peers.entries.map((peer) => peer.name)];
   const voters = new Set(

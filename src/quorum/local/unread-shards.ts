@@ -1,9 +1,9 @@
 /** Recognizes a sharded cluster that may be down, although the member reaches a majority. */
 import { holdsShards } from '../../model/profile.ts';
 import { isReadable } from '../../model/server-status.ts';
-import { countConnectedPeers } from '../connections/quorum-peers.ts';
-import type { Evaluation } from '../evaluation.ts';
+import { countConnectedPeers, type QuorumRuleInput } from '../connections/quorum-peers.ts';
 import { countObservers } from '../members/resolve-members.ts';
+import type { QuorumStatus } from './quorum-status.ts';
 import { getFreshServerStatus } from './server-faults.ts';
 
 export const UNREAD_SHARDS_REASON =
@@ -13,7 +13,9 @@ export const UNREAD_SHARDS_REASON =
  * Returns true if a missing member may have held the only copy of a shard. Readiness ignores this doubt,
  * because it would otherwise take every member out of service whenever a replica restarts.
  */
-export function mayHaveLostShard(evaluation: Evaluation): boolean {
+export function mayHaveLostShard(
+  evaluation: QuorumRuleInput & { readonly quorumStatus: QuorumStatus },
+): boolean {
   const { settings, observation, quorumStatus, quorumPeers, size } = evaluation;
   return (
     holdsShards(settings.profile.quorum) &&

@@ -203,7 +203,7 @@ test('--hold adds a preStop hook and a grace period, and queries the peers', () 
     ['quorum-probe', hook],
   ]);
   assert.equal(ordinary.graceSeconds, PRE_STOP_GRACE_PERIOD_SECONDS);
-  assert.equal(readEnv(ordinary.probe)['QUORUM_PROBE_ASK'], 'peers,envoy');
+  assert.equal(readEnv(ordinary.probe)['QUORUM_PROBE_ASK'], 'server,peers,envoy');
   const native = injectHold(both, '--native-sidecar', '--gate');
   assert.deepEqual(native.hooks.slice(1), [['server', hook]]);
   assert.equal(native.probe['lifecycle'], undefined);

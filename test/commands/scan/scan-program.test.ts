@@ -44,7 +44,14 @@ test('scan --ask=envoy reports nothing about Envoy in a pod without an Istio pro
   const listen = "import net from 'node:net'; net.createServer().listen(0).unref();";
   const program = [process.execPath, `--import=data:text/javascript,${listen}`, built.path];
   const queryEnvoy = (mesh: string) => {
-    const scan = [...program, 'scan', '--ask=envoy', `--mesh=${mesh}`, '--json'];
+    const scan = [
+      ...program,
+      'scan',
+      '--profile=zookeeper',
+      '--ask=envoy',
+      `--mesh=${mesh}`,
+      '--json',
+    ];
     const { stdout, stderr } = spawnSync('unshare', [...UNSHARE_ARGS, ...scan], {
       encoding: 'utf8',
     });

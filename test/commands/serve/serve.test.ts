@@ -266,7 +266,7 @@ test('prints one error line and exits with code 2 for an unknown flag or environ
 });
 
 test('without settings, the sidecar recognizes a server that starts later, and keeps its port', async (t) => {
-  const pod = createFakeProcDirectory(t, []);
+  const pod = createFakeProcDirectory(t, [row('127.0.0.1:40000', '127.0.0.1:40001')]);
   const agent = await startSidecar(t, ['--proc', pod.root, '--listen', '127.0.0.1:0']);
   const awaitReport = (pattern: RegExp) =>
     eventually({

@@ -169,7 +169,7 @@ test('the first pod of a StatefulSet is ready until the second exists, and repor
     NXDOMAIN,
     NXDOMAIN,
   );
-  assert.deepEqual([ready, bootstrap, verdict], [true, true, 'degraded']);
+  assert.deepEqual([ready, bootstrap, verdict], [true, true, 'broken']);
   assert.equal(readiness.by, 'missing-pod');
   assert.match(readiness.reason, /zk-1\.zk/);
   assert.equal(scan(zk, 6_000, LOOKING, 'published', 'published', NXDOMAIN).ready, true);
@@ -247,9 +247,9 @@ test('the rule does not apply if the bootstrap rule is enabled', () => {
 
 for (const [podManagementPolicy, expected] of [
   ['Parallel', { ready: false, verdict: 'broken' }],
-  ['OrderedReady', { ready: true, verdict: 'degraded' }],
+  ['OrderedReady', { ready: true, verdict: 'broken' }],
 ] as const) {
-  test(`the last of three pods is ${expected.verdict} with ${podManagementPolicy}`, () => {
+  test(`the last of three pods is ${expected.ready ? 'ready' : 'unready'} with ${podManagementPolicy}`, () => {
     const probe = startProbe(false, podManagementPolicy);
     const gone = { deniedSinceMs: 0 };
     const names = buildAnswers(MINUTE, ['published', gone, gone]);

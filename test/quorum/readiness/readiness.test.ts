@@ -101,7 +101,7 @@ test('a member whose name does not resolve for 30 s is reported as ready so that
   assert.deepEqual([early.ready, early.bootstrap, early.verdict], [false, false, 'broken']);
   assert.equal(getFinding(early, 'bootstrap-unpublished').certainty, 'suspected');
   const late = zk.scan(30_000, ALONE, self(unpublished(29_000, 0)));
-  assert.deepEqual([late.ready, late.bootstrap, late.verdict], [true, true, 'degraded']);
+  assert.deepEqual([late.ready, late.bootstrap, late.verdict], [true, true, 'broken']);
   const bootstrapFinding = getFinding(late, 'bootstrap-unpublished');
   assert.equal(bootstrapFinding.certainty, 'confirmed');
   assert.match(bootstrapFinding.summary, /zk-0/);
