@@ -137,7 +137,7 @@ describe('the status page in a real browser', () => {
     await page.close();
   });
 
-  test('a live update preserves open details, the focus and selected text', {
+  test('a live update preserves open details, the focus and the selection of unchanged text', {
     skip,
   }, async () => {
     const { findings } = STATES.looking.report;
@@ -158,11 +158,10 @@ describe('the status page in a real browser', () => {
     assert.equal(await page.evaluate('window.sameDocument'), true);
     assert.equal(await page.locator('#notes').getAttribute('open'), '');
     assert.equal(await page.evaluate('document.activeElement.tagName'), 'SUMMARY');
-    const headline = page.getByRole('heading', { name: 'Leading the quorum' });
-    await headline.dblclick({ position: { x: 20, y: 15 } });
+    await page.locator('#ports h2').dblclick({ position: { x: 10, y: 10 } });
     server.show(healthy);
     await page.locator('html[data-verdict=healthy]').waitFor();
-    assert.equal(await page.evaluate('getSelection().toString().trim()'), 'Leading');
+    assert.equal(await page.evaluate('getSelection().toString().trim()'), 'Ports');
     assert.deepEqual(errors, []);
     await page.close();
   });
@@ -177,48 +176,6 @@ describe('the status page in a real browser', () => {
     await page.locator('#tables').getByText('stalled for 12 s').waitFor();
     assert.equal(await page.locator('#picture').isVisible(), false);
     await page.close();
-  });
-
-  test('the page reports a lost connection and reconnects', {
-    skip,
-  }, async () => {
-    server.show(STATES.leader);
-    const { page } = await openPage(browser, server.url);
-    server.goOffline();
-    await page.locator('html[data-stream=lost]').waitFor();
-    await page.locator('#stream', { hasText: /^Connection lost/ }).waitFor();
-    await page.getByRole('heading', { name: 'Leading the quorum' }).waitFor();
-    server.show(STATES.broken);
-    server.goOnline();
-    await page.locator('html[data-stream=live][data-verdict=broken]').waitFor();
-    await page.getByText('Live', { exact: true }).waitFor();
-    await page.close();
-  });
-
-  test('missing heartbeats count as a lost connection', { skip }, async () => {
-    const quiet = await servePage(STATES.leader, { heartbeatMs: 3_600_000 });
-    const page = await browser.newPage();
-    await page.clock.install();
-    await page.goto(quiet.url);
-    await page.locator('html[data-stream=live]').waitFor();
-    await page.clock.fastForward(16_000);
-    await page.locator('html[data-stream=lost]').waitFor();
-    await page.clock.fastForward(3_000);
-    await page.locator('html[data-stream=live]').waitFor();
-    await page.close();
-    await quiet.close();
-  });
-
-  test('a page above the stream limit retries until a stream is free', { skip }, async () => {
-    const small = await servePage(STATES.leader, { maxStreams: 1 });
-    const first = await openPage(browser, small.url);
-    const second = await browser.newPage();
-    await second.goto(small.url);
-    await second.locator('html[data-stream=lost]').waitFor();
-    await first.page.close();
-    await second.locator('html[data-stream=live]').waitFor();
-    await second.close();
-    await small.close();
   });
 
   test('without JavaScript, the page is complete and shows its timestamp', { skip }, async () => {

@@ -4,19 +4,39 @@
  */
 
 /**
- * The page reconnects if the sidecar sends nothing for this long (three heartbeats). The timeout is
- * needed because a broken `kubectl port-forward` raises no error in the browser.
+ * A stream that sends nothing for this long (two heartbeats) is replaced. The timeout is needed
+ * because a broken `kubectl port-forward` raises no error in the browser.
  */
-const HEARTBEAT_TIMEOUT_MS = 15_000;
-const RETRY_MS = 2_000;
+const HEARTBEAT_TIMEOUT_MS = 10_000;
+const REQUEST_TIMEOUT_MS = 5_000;
+/** The verdict becomes unknown if the last update is older than this. */
+const MAX_AGE_MS = HEARTBEAT_TIMEOUT_MS + REQUEST_TIMEOUT_MS;
+/** A tab without a stream requests an update at this interval. */
+const POLL_INTERVAL_MS = 2_000;
+
+/**
+ * The fields of `PageUpdate` in render.ts.
+ * @typedef {object} PageUpdate
+ * @property {string} title
+ * @property {string} verdict
+ * @property {string} icon
+ * @property {string} spoken
+ * @property {Record<string, string>} sections
+ */
 
 const root = document.documentElement;
 /** @type {EventSource | undefined} */
 let source;
-/** @type {number | undefined} The pending heartbeat timeout or reconnection. */
+/** @type {number | undefined} The timer of the next poll. */
 let timer;
-/** @type {Map<string, string>} Section updates that have not been applied yet. */
-const pendingSections = new Map();
+let isPolling = false;
+/**
+ * A browser opens at most six connections to a server, and each stream occupies one. Therefore only
+ * the tab that was used last has a stream, and the other tabs poll.
+ */
+let mayStream = false;
+/** The browser's wall-clock time at the last update. Unlike timers, it advances while the computer sleeps. */
+let updatedAtMs = Date.now();
 
 /**
  * Returns the sidecar's clock time at the last update, which may differ from the browser's clock.
@@ -31,60 +51,125 @@ function setText(id, text) {
   if (element && element.textContent !== text) element.textContent = text;
 }
 
-/** @param {() => void} callback @param {number} delayMs */
-function resetTimer(callback, delayMs) {
+/** @param {number} delayMs */
+function schedulePoll(delayMs) {
   clearTimeout(timer);
-  timer = setTimeout(callback, delayMs);
+  timer = setTimeout(poll, delayMs);
 }
 
-function connect() {
-  source?.close();
+/** Requests the whole content of the page once, and then opens a stream if this tab may have one. */
+async function poll() {
+  if (isPolling) return;
+  isPolling = true;
+  closeStream();
+  try {
+    // `fetch` rejects a relative URL if the page's own URL contains a password.
+    const response = await fetch(`${location.origin}${location.pathname}?format=json`, {
+      signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS),
+    });
+    if (!response.ok) throw new Error(`the sidecar responded with status ${response.status}`);
+    const update = await response.json();
+    showUpdate(update);
+    if (mayStream) openStream();
+    markAsCurrent(update.nowMs);
+  } catch {
+    markAsOutdated();
+    schedulePoll(POLL_INTERVAL_MS);
+  } finally {
+    isPolling = false;
+  }
+}
+
+function openStream() {
   source = new EventSource('api/v1/stream');
   source.addEventListener('page', ({ data }) => {
-    const { nowMs, title, verdict, icon, spoken, sections } = JSON.parse(data);
-    document.title = title;
-    root.dataset['verdict'] = verdict;
-    document.getElementById('icon')?.setAttribute('href', icon);
-    setText('spoken', spoken);
-    for (const [id, html] of Object.entries(sections)) pendingSections.set(id, html);
-    refresh(nowMs);
+    const update = JSON.parse(data);
+    showUpdate(update);
+    markAsCurrent(update.nowMs);
   });
-  source.addEventListener('beat', ({ data }) => refresh(JSON.parse(data).nowMs));
-  source.addEventListener('error', handleDisconnect);
-  resetTimer(handleDisconnect, HEARTBEAT_TIMEOUT_MS);
+  source.addEventListener('beat', ({ data }) => markAsCurrent(JSON.parse(data).nowMs));
+  // The next poll shows whether the sidecar is gone or only has too many streams.
+  source.addEventListener('error', fallBackToPolling);
 }
 
-function handleDisconnect() {
+function closeStream() {
   source?.close();
-  root.dataset['stream'] = 'lost';
-  const time = getSidecarTime().toISOString().slice(11, 19);
-  setText('stream', `Connection lost, retrying. Last update: ${time} UTC.`);
-  resetTimer(connect, RETRY_MS);
+  source = undefined;
 }
 
-/** @param {number} nowMs */
-function refresh(nowMs) {
-  Object.assign(root.dataset, { stream: 'live', now: nowMs });
-  setText('stream', 'Live');
-  resetTimer(handleDisconnect, HEARTBEAT_TIMEOUT_MS);
-  const selection = getSelection();
-  for (const [id, html] of pendingSections) {
+function fallBackToPolling() {
+  if (source === undefined) return;
+  closeStream();
+  schedulePoll(POLL_INTERVAL_MS);
+}
+
+/** @param {PageUpdate} update */
+function showUpdate({ title, verdict, icon, spoken, sections }) {
+  document.title = title;
+  root.dataset['verdict'] = verdict;
+  document.getElementById('icon')?.setAttribute('href', icon);
+  setText('spoken', spoken);
+  for (const [id, html] of Object.entries(sections)) {
     const section = document.getElementById(id);
-    // Postpone the update of a section in which the user has selected text, so that the selection
-    // is not lost.
-    if (!section || (selection?.type === 'Range' && selection.containsNode(section, true)))
-      continue;
     const template = document.createElement('template');
     template.innerHTML = html;
-    patchChildren(section, template.content);
-    pendingSections.delete(id);
+    if (section) patchChildren(section, template.content);
   }
+}
+
+/** @param {number} nowMs The sidecar's clock time. */
+function markAsCurrent(nowMs) {
+  updatedAtMs = Date.now();
+  Object.assign(root.dataset, { stream: 'live', now: nowMs });
+  setText('stream', 'Live');
+  schedulePoll(source === undefined ? POLL_INTERVAL_MS : HEARTBEAT_TIMEOUT_MS);
   markLinkedTime();
+}
+
+/** Replaces the verdict with "unknown" in the banner, the title, the icon and the announcement. */
+function markAsOutdated() {
+  // A stream sends only the sections that change, so it would not restore the banner.
+  fallBackToPolling();
+  if (root.dataset['stream'] === 'lost') return;
+  root.dataset['stream'] = 'lost';
+  const time = getSidecarTime().toISOString().slice(11, 19);
+  setText('stream', `No connection. The data is from ${time} UTC.`);
+  const template = document.getElementById('disconnected');
+  const { title = '', icon = '', spoken = '' } = template?.dataset ?? {};
+  const sections = { verdict: template?.innerHTML ?? '' };
+  showUpdate({ title, verdict: 'unknown', icon, spoken, sections });
+}
+
+function checkAge() {
+  if (Date.now() - updatedAtMs > MAX_AGE_MS) markAsOutdated();
+}
+
+function startLiveUpdates() {
+  const otherTabs = new BroadcastChannel('quorum-probe-stream');
+  otherTabs.addEventListener('message', () => {
+    mayStream = false;
+    fallBackToPolling();
+  });
+  function takeOverStream() {
+    if (document.hidden) return;
+    checkAge();
+    mayStream = true;
+    otherTabs.postMessage('taken');
+    if (source === undefined) void poll();
+  }
+  addEventListener('focus', takeOverStream);
+  document.addEventListener('visibilitychange', takeOverStream);
+  // No script runs in a frozen tab or in the back/forward cache, so its verdict could not expire.
+  document.addEventListener('freeze', markAsOutdated);
+  addEventListener('pagehide', ({ persisted }) => persisted && markAsOutdated());
+  setInterval(checkAge, 1_000);
+  takeOverStream();
+  void poll();
 }
 
 /**
  * Updates the children of `target` in place. Unlike `innerHTML`, this preserves the focus, scroll
- * positions, radio buttons and clicks in progress.
+ * positions, radio buttons, clicks in progress and the selection of text that has not changed.
  * @param {Element} target
  * @param {Node} desired
  */
@@ -108,10 +193,8 @@ function patchChildren(target, desired) {
 /** @param {Node} target @param {Node} desired */
 function patchNode(target, desired) {
   if (target.isEqualNode(desired)) return;
-  if (!(target instanceof Element && desired instanceof Element)) {
-    target.nodeValue = desired.nodeValue;
-    return;
-  }
+  if (target instanceof CharacterData) patchText(target, desired.nodeValue ?? '');
+  if (!(target instanceof Element && desired instanceof Element)) return;
   for (const name of new Set([...target.getAttributeNames(), ...desired.getAttributeNames()])) {
     const value = desired.getAttribute(name);
     if (name === 'open' || name === 'data-copied' || value === target.getAttribute(name)) continue;
@@ -119,6 +202,18 @@ function patchNode(target, desired) {
     else target.setAttribute(name, value);
   }
   patchChildren(target, desired);
+}
+
+/**
+ * Replaces the text from its first difference on, so that a selection survives if only a duration
+ * after it changes.
+ * @param {CharacterData} target
+ * @param {string} text
+ */
+function patchText(target, text) {
+  let start = 0;
+  while (start < text.length && target.data[start] === text[start]) start += 1;
+  target.replaceData(start, target.length - start, text.slice(start));
 }
 
 /** If the URL ends in `#at=TIMESTAMP`, draws a marker at that time on each member's timeline. */
@@ -166,8 +261,6 @@ addEventListener('click', ({ target }) => {
 if (root.hasAttribute('data-stream')) {
   addEventListener('change', markLinkedTime);
   addEventListener('hashchange', scrollToLinkedTime);
-  addEventListener('pagehide', () => source?.close());
-  addEventListener('pageshow', ({ persisted }) => persisted && connect());
   scrollToLinkedTime();
-  connect();
+  startLiveUpdates();
 }

@@ -1,7 +1,7 @@
 import { getFirstDnsLabel } from '../../model/member-names.ts';
-import type { Verdict } from '../../model/report.ts';
+import type { Report, Verdict } from '../../model/report.ts';
 import { renderDocument } from './document.ts';
-import { createFaviconUrl, PAGE_TITLE_STATUS_SYMBOLS } from './icons.ts';
+import { createFaviconUrl, type DisplayStatus, PAGE_TITLE_STATUS_SYMBOLS } from './icons.ts';
 import { createUnescapedMarkup, type Markup, markup } from './markup.ts';
 import { renderRecentStateChanges } from './sections/changes.ts';
 import { renderChecks } from './sections/checks.ts';
@@ -12,7 +12,7 @@ import { renderPorts } from './sections/ports.ts';
 import { renderQuorum } from './sections/quorum.ts';
 import { renderPeerTables } from './sections/tables.ts';
 import { renderTimeline } from './sections/timeline.ts';
-import { renderHealthBanner } from './sections/verdict.ts';
+import { DISCONNECTED_BANNER, renderHealthBanner } from './sections/verdict.ts';
 import {
   formatClockTime,
   formatCount,
@@ -48,7 +48,7 @@ export const STATUS_PAGE_SECTIONS = {
 
 /**
  * The parts of the status page that change over time. Browsers receive them as live updates in the
- * `page` event of `/api/v1/stream`.
+ * `page` event of `/api/v1/stream`, or from `/?format=json`.
  */
 export interface PageUpdate {
   readonly title: string;
@@ -72,12 +72,23 @@ export function renderPageUpdate(state: PageState): PageUpdate {
     status === 'starting' && id !== 'verdict' ? '' : render(state).text,
   ]);
   return {
-    title: `${PAGE_TITLE_STATUS_SYMBOLS[tone]} ${status} · ${getFirstDnsLabel(report.member.name)}`,
+    title: formatTitle(tone, status, report),
     verdict: report.verdict,
     icon: createFaviconUrl(tone),
     spoken: `${status}, ${getReadinessBadge(report).label}. ${formatHealthHeadline(report)}. Ensemble ${report.ensemble.verdict}.`,
     sections: Object.fromEntries(sections),
   };
+}
+
+/** Renders the content that the page's script shows when it stops hearing from the sidecar. */
+function renderDisconnectedTemplate(report: Report): Markup {
+  const title = formatTitle('unknown', 'unknown', report);
+  const spoken = 'unknown. This page has no connection to the sidecar.';
+  return markup`<template id="disconnected" data-title="${title}" data-icon="${createFaviconUrl('unknown')}" data-spoken="${spoken}">${DISCONNECTED_BANNER}</template>`;
+}
+
+function formatTitle(tone: DisplayStatus, status: string, { member }: Report): string {
+  return `${PAGE_TITLE_STATUS_SYMBOLS[tone]} ${status} · ${getFirstDnsLabel(member.name)}`;
 }
 
 /** Renders the complete status page. It needs JavaScript only for live updates and copy buttons. */
@@ -102,7 +113,8 @@ export function renderPage(state: PageState): string {
 </header>
 <main class="cards">${sections}</main>
 <footer><nav aria-label="API"><a href="api/v1/report">report</a> <a href="api/v1/events">events</a> <a href="metrics">metrics</a> <a href="readyz?verbose">readyz</a></nav></footer>
-<p id="spoken" class="sr-only" role="status">${update.spoken}</p>`,
+<p id="spoken" class="sr-only" role="status">${update.spoken}</p>
+${renderDisconnectedTemplate(report)}`,
   });
 }
 

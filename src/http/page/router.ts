@@ -26,12 +26,14 @@ export function createPageRouter(
     return () => cached(Math.floor(getNowMs() / 1_000), view.report());
   }
   const getPage = cacheRendering((state) => Buffer.from(renderPage(state)));
+  const getUpdate = cacheRendering(renderPageUpdate);
 
   const router = Router();
-  router.get('/', (_request, response) => sendHtml(response, getPage()));
-  router.get(
-    '/api/v1/stream',
-    createLiveUpdateHandler(view, cacheRendering(renderPageUpdate), limits, getNowMs),
-  );
+  router.get('/', (request, response) => {
+    // A tab that has no stream polls for the data of a `page` event.
+    if (request.query['format'] === 'json') response.json({ nowMs: getNowMs(), ...getUpdate() });
+    else sendHtml(response, getPage());
+  });
+  router.get('/api/v1/stream', createLiveUpdateHandler(view, getUpdate, limits, getNowMs));
   return router;
 }

@@ -117,6 +117,15 @@ test('the stream sends page and changed events at the start and after each repor
   assert.match(await (await fetch(url)).text(), /data-verdict="degraded"/);
 });
 
+test('a tab without a stream gets the same data as JSON', async (t) => {
+  const { url } = await serve(t);
+  const { data } = await (await openStream(url)).next();
+  const polled = await (await fetch(`${url}/?format=json`)).json();
+  assert.ok(typeof polled === 'object' && polled !== null && 'verdict' in polled);
+  assert.deepEqual(Object.keys(polled), Object.keys(data));
+  assert.equal(polled.verdict, 'healthy');
+});
+
 test('a stream above the limit is rejected with Retry-After', async (t) => {
   const { url } = await serve(t, { maxStreams: 2 });
   await Promise.all([openStream(url), openStream(url)]);

@@ -14,6 +14,13 @@ import {
 import type { PageState } from '../view.ts';
 import { renderRunbookLink } from './findings.ts';
 
+/** The banner that replaces the verdict while the browser receives no updates. */
+export const DISCONNECTED_BANNER = markup`<div class="verdict unknown">${renderIcon('unknown')}<div>
+<p class="badges"><strong class="badge unknown">unknown</strong></p>
+<h1>No connection to the sidecar</h1>
+<p class="reason">Everything below is the last known state. Check that the sidecar and any port forwarding are still running. This page keeps trying to reconnect.</p>
+</div></div>`;
+
 /**
  * Renders the banner at the top of the status page, which shows the health of the whole cluster and
  * of the local member.
