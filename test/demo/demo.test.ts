@@ -176,6 +176,8 @@ test("the URL works once it is printed, the metrics count only the watched membe
     new RegExp(`^quorum_probe_sockets.*"${role}",state="${state}"} (.*)`, 'm').exec(metrics)?.[1];
   const listeners = ['client', 'quorum', 'election'].map((role) => readCount(role, 'listen'));
   const connections = ['quorum', 'election'].map((role) => readCount(role, 'established'));
+  // The member has one client, and its sidecar may be querying it.
+  assert.match(readCount('client', 'established') ?? '', /^[12]$/);
   assert.deepEqual(listeners, ['1', '0', '1']);
   assert.deepEqual(connections, ['1', '2']);
   assert.match(page, /<a href="\/\/127\./);

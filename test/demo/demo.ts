@@ -8,7 +8,7 @@ import { type Agent, startAgent } from './agent.ts';
 import { createClientHandler, readClockMs } from './client-port.ts';
 import type { Member } from './member.ts';
 import { forkMember } from './member-process.ts';
-import { findDemoNetwork, findPort } from './network.ts';
+import { findClientPorts, findDemoNetwork, findPort } from './network.ts';
 import { type DemoOptions, HELP, parseOptions } from './options.ts';
 import { createPlayer, DetectionError, type Player } from './player.ts';
 import { SCENARIOS } from './scenarios.ts';
@@ -37,16 +37,19 @@ async function runDemo(options: DemoOptions): Promise<void> {
   );
   const port = await findPort(options.listenPort, network.addresses);
   const adminPort = await findPort(ADMIN_PORT, network.addresses);
+  const clientPorts = await findClientPorts(network, [port, adminPort]);
   const settings = { ...network, startMs: readClockMs() };
   const watched = forkMember(1, network.addresses[0] ?? '', settings);
   const standIn = await startStandIn({
     ...network,
+    clientPorts,
     watched,
     handleClient: createClientHandler(settings),
   });
   const startProbe = (member: Member) =>
     startAgent({
       ...network,
+      ports: { ...network.ports, client: clientPorts[member.id - 1] ?? network.ports.client },
       program: options.program,
       watched: member,
       ask: 'server,peers,envoy',

@@ -45,6 +45,27 @@ export async function findPort(wanted: number, addresses: readonly string[]): Pr
   return wanted;
 }
 
+/**
+ * Gives each member its own client port, as in an ensemble on one host. The members share a socket
+ * table, in which a sidecar counts clients by their port alone.
+ */
+export async function findClientPorts(
+  { addresses, ports }: DemoNetwork,
+  reserved: readonly number[],
+): Promise<number[]> {
+  const taken = [ports.quorum, ports.election, ...reserved];
+  const found = [ports.client];
+  for (let step = 1; found.length < addresses.length; step += 1) {
+    if (step > MAX_ATTEMPTS)
+      throw new Error(
+        `the ports after ${ports.client} are not free: choose another client port with --ports`,
+      );
+    const port = ports.client + step;
+    if (!taken.includes(port) && (await isFreeOn(port, addresses))) found.push(port);
+  }
+  return found;
+}
+
 async function isFree({ addresses, ports }: DemoNetwork): Promise<boolean> {
   for (const port of [ports.client, ports.quorum, ports.election]) {
     if (!(await isFreeOn(port, addresses))) return false;

@@ -13,6 +13,7 @@ export const HELP = `npm run demo -- [options]
                        fault and recovery, and with 1 if it did not.
   --timeout SECONDS    How long to wait for each detection (default 60).
   --ports LIST         Use client=PORT,quorum=PORT,election=PORT instead of ZooKeeper's ports.
+                       The second and third members serve clients on the next free ports.
   --listen-port PORT   The sidecars' port (default 4888, or a free port if that is in use).
   --program FILE       The sidecar's main file (default dist/main.js).
   --help               Show this help.`;

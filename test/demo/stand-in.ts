@@ -30,6 +30,8 @@ export interface StandInOptions {
   /** One loopback address for each member. */
   readonly addresses: readonly string[];
   readonly ports?: Ports;
+  /** Each member's own client port. By default, all members use the one in `ports`. */
+  readonly clientPorts?: readonly number[];
   /** Replaces the first member, for example with one that runs in its own process. */
   readonly watched?: Member;
   /** Answers the clients. Without it, the client ports never respond. */
@@ -39,10 +41,16 @@ export interface StandInOptions {
 /** Starts all members, links every pair and elects the largest id. */
 export async function startStandIn(options: StandInOptions): Promise<StandIn> {
   const ports = options.ports ?? ZOOKEEPER_PORTS;
+  const getClientPort = (index: number) => options.clientPorts?.[index] ?? ports.client;
   const members = options.addresses.map((address, index) =>
     index === 0 && options.watched
       ? options.watched
-      : createMember(index + 1, address, ports, options.handleClient),
+      : createMember(
+          index + 1,
+          address,
+          { ...ports, client: getClientPort(index) },
+          options.handleClient,
+        ),
   );
   const [watched] = members;
   if (watched === undefined) throw new Error('a stand-in needs at least one address');
@@ -61,7 +69,7 @@ export async function startStandIn(options: StandInOptions): Promise<StandIn> {
   }
 
   async function connectClient(member: Member): Promise<void> {
-    const client = connect({ host: member.address, port: ports.client });
+    const client = connect({ host: member.address, port: getClientPort(member.id - 1) });
     clients.add(client);
     client.on('error', () => client.destroy());
     client.on('close', () => clients.delete(client));
