@@ -3,7 +3,7 @@ import type { Profile } from '../../model/profile.ts';
 import type { Report } from '../../model/report.ts';
 import { sendHtml } from '../page/send-html.ts';
 import { createIndex, loadRunbook, type Runbook, SETUP_ANCHOR } from './lookup.ts';
-import type { RunbookSection } from './sections.ts';
+import { createSection, type RunbookSection } from './sections.ts';
 
 interface RunbookRouterDependencies {
   readonly builtInProfiles: readonly Profile[];
@@ -11,6 +11,11 @@ interface RunbookRouterDependencies {
   readonly profile: Profile;
   readonly getReport: () => Report;
 }
+
+const NOT_FOUND = createSection(
+  '## Entry not found\n\nThe runbook has no entry with this name. [All codes](#) lists the valid names.\n',
+);
+const NOT_INSTALLED = createSection('## Entry not found\n\nThe runbook is not installed.\n');
 
 /** Serves the runbook's entries and their index, as HTML to browsers and otherwise as Markdown. */
 export function createRunbookRouter({
@@ -29,14 +34,16 @@ export function createRunbookRouter({
     runbook ??= await loadRunbook(builtInProfiles, profile);
     const section = runbook === null ? null : select(runbook);
     response.vary('Accept');
-    if (runbook === null || section === null) {
+    if (section === null) response.status(404);
+    if (prefersHtml(request)) {
+      const shown = section ?? (runbook === null ? NOT_INSTALLED : NOT_FOUND);
+      const setup = section === null ? null : (runbook?.find(SETUP_ANCHOR) ?? null);
+      const { renderRunbookPage } = await import('./page.ts');
+      sendHtml(response, renderRunbookPage(shown, setup, getReport()));
+    } else if (section === null) {
       const reason =
         runbook === null ? 'the runbook is not installed' : '/runbook lists the valid names';
-      response.status(404).type('text/plain').send(`runbook section not found; ${reason}\n`);
-    } else if (prefersHtml(request)) {
-      const setup = runbook.find(SETUP_ANCHOR);
-      const { renderRunbookPage } = await import('./page.ts');
-      sendHtml(response, renderRunbookPage(section, setup, getReport()));
+      response.type('text/plain').send(`runbook section not found; ${reason}\n`);
     } else {
       response.type('text/plain').send(section.markdown);
     }
@@ -54,9 +61,15 @@ export function createRunbookRouter({
       return index;
     });
   });
-  router.get('/runbook/:code', (request, response) =>
-    sendSection(request, response, (loaded) => loaded.find(request.params.code)),
-  );
+  router.get('/runbook/:code', async (request, response) => {
+    const { code } = request.params;
+    // The links of an entry resolve correctly only without a trailing slash.
+    if (prefersHtml(request) && request.path.endsWith('/')) {
+      response.vary('Accept').redirect(`../${encodeURIComponent(code)}`);
+      return;
+    }
+    await sendSection(request, response, (loaded) => loaded.find(code));
+  });
   return router;
 }
 

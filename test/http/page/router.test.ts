@@ -178,3 +178,23 @@ test('browsers get runbook pages with working links and the names of this pod', 
     for (const linked of main.match(/(?<=href="\.\/)[^"]+/g) ?? []) anchors.add(linked);
   }
 });
+
+test('every link on a runbook page works, even after a wrong name or a trailing slash', async (t) => {
+  const { url } = await serve(t);
+  const open = (target: string | URL) => fetch(target, { headers: { accept: 'text/html' } });
+  for (const [path, status] of [
+    ['no-quorum', 200],
+    ['no-quorum/', 200],
+    ['nope', 404],
+    ['nope/', 404],
+    ['%2F%2Fexample.org/', 404],
+  ] as const) {
+    const response = await open(`${url}/runbook/${path}`);
+    assert.equal(response.status, status, path);
+    const html = await response.text();
+    const [, back = ''] = /href="([^"]*)">Status of/.exec(html) ?? [];
+    assert.equal(new URL(back, response.url).href, `${url}/`, path);
+    for (const link of html.match(/(?<=href=")\.\/[^"]*/g) ?? [])
+      assert.equal((await open(new URL(link, response.url))).status, 200, `${path}: ${link}`);
+  }
+});
