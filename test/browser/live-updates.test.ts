@@ -93,10 +93,11 @@ describe('the status page never shows an old verdict as current', () => {
     server.goOffline();
     await assertVerdict(page, 'unknown');
     assert.doesNotMatch(await page.locator('#verdict').innerText(), /healthy|ready/i);
+    assert.equal(await page.getByText('found no problem').isVisible(), false);
     assert.deepEqual(await findAccessibilityViolations(page), []);
 
     await page.locator('footer').scrollIntoViewIfNeeded();
-    const notice = page.getByText(/^No connection\. The data is from \d\d:\d\d:\d\d UTC/);
+    const notice = page.getByText(/^No update since \d\d:\d\d:\d\d UTC/);
     assert.ok(Number(await page.evaluate('scrollY')) > 640);
     assert.ok(((await notice.boundingBox())?.y ?? -1) >= 0, 'the notice stays in view');
 

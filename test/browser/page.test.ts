@@ -4,6 +4,7 @@ import type { Browser, Page } from 'playwright-core';
 import type { PageState } from '../../src/http/page/view.ts';
 import { HOSTILE, hostileState } from '../http/page/hostile.ts';
 import { createLeaderState, longNames, NOW_MS, STATES } from '../http/page/states.ts';
+import { loadState } from './captured-state.ts';
 import { findAccessibilityViolations, launch, openPage, skip } from './chromium.ts';
 import { type PageServer, servePage } from './page-server.ts';
 
@@ -127,6 +128,31 @@ describe('the status page in a real browser', () => {
       await page.close();
     });
   }
+
+  test("only the graph's faulty links are dashed, and the legend has each style", {
+    skip,
+  }, async () => {
+    const readStyles = (page: Page, selector: string) =>
+      page.evaluate<string[]>(`[...document.querySelectorAll('${selector}')].map((line) => {
+        const { stroke, strokeWidth, strokeDasharray } = getComputedStyle(line);
+        return [stroke, strokeWidth, strokeDasharray === 'none' ? 'solid' : 'dashed'].join(' ');
+      })`);
+    for (const [moment, dashedCount] of [
+      ['healthy', 0],
+      ['follower-down-3s', 1],
+    ] as const) {
+      server.show(await loadState(`none-basic/${moment}`, 1, false));
+      const { page } = await openPage(browser, server.url);
+      const [edges, legend] = [
+        await readStyles(page, '.edge path'),
+        await readStyles(page, '.legend .stroke'),
+      ];
+      assert.equal(new Set(edges).size, 2);
+      assert.equal(edges.filter((style) => style.endsWith('dashed')).length, dashedCount);
+      for (const style of edges) assert.ok(legend.includes(style), style);
+      await page.close();
+    }
+  });
 
   test('the page follows the dark colour scheme', { skip }, async () => {
     const { page } = await openPage(browser, server.url, { colorScheme: 'dark' });

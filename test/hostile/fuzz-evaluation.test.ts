@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { createMetricsRenderer, METRICS } from '../../src/http/metrics.ts';
+import { EMPTY_ENSEMBLE_HISTORY, recordEnsemble } from '../../src/http/page/ensemble-history.ts';
 import { renderPage } from '../../src/http/page/render.ts';
 import { EMPTY_TIMELINE } from '../../src/http/page/timeline.ts';
 import type { PeerResponse, SrvrResponse } from '../../src/model/evidence.ts';
@@ -170,6 +171,7 @@ function assertConsistent({ report }: Campaign): void {
 }
 
 function assertPage({ report, profile }: Campaign): void {
+  const ensemble = buildEnsembleView({ own: report, answers: null, profile, observers: new Set() });
   const page = renderPage({
     nowMs: NOW_MS,
     report,
@@ -177,7 +179,8 @@ function assertPage({ report, profile }: Campaign): void {
     timeline: EMPTY_TIMELINE,
     probePort: 4888,
     transitions: [],
-    ensemble: buildEnsembleView({ own: report, answers: null, profile, observers: new Set() }),
+    history: recordEnsemble(EMPTY_ENSEMBLE_HISTORY, { report, ensemble, profile }),
+    ensemble,
     runbookUrl: null,
   });
   assert.ok(!page.includes('<img'), 'markup came through');

@@ -2,8 +2,8 @@ import type { EnsembleMember } from '../../model/ensemble.ts';
 import { compareNames, createNameShortener, type NameShortener } from '../../model/member-names.ts';
 import type { PeerReport, Report } from '../../model/report.ts';
 import { formatRole } from '../../model/vocabulary.ts';
-import { findLeaders } from '../../quorum/ensemble/leaders.ts';
-import { type DisplayedVoterState, getVoterState } from './timeline.ts';
+import { findDisplayedLeaders, getMemberState } from './member-states.ts';
+import type { DisplayedVoterState } from './timeline.ts';
 import type { PageState } from './view.ts';
 
 /** A cluster member, with the name, role and state that the status page displays for it. */
@@ -29,11 +29,10 @@ export function listDisplayedMembers(
   limit = Number.POSITIVE_INFINITY,
 ): readonly DisplayedMember[] {
   const formatName = createMemberNameFormatter(state);
-  const leaders = findLeaders(state.ensemble, state.profile.quorum);
+  const leaders = findDisplayedLeaders(state);
   const members = state.ensemble.members.map((member): DisplayedMember => {
     const isLeader = leaders.includes(member.name);
-    const memberState =
-      getVoterState(state.report.ensemble, member.name) ?? getObserverState(member);
+    const memberState = getMemberState(state.report, member);
     return {
       ...member,
       shortName: formatName(member.name),
@@ -49,11 +48,6 @@ export function listDisplayedMembers(
     .sort((a, b) => rank(b) - rank(a))
     .slice(0, limit)
     .sort((a, b) => compareNames(a.shortName, b.shortName));
-}
-
-function getObserverState({ report }: EnsembleMember): DisplayedVoterState {
-  if (report === null || report.inQuorum === null) return 'unknown';
-  return report.inQuorum ? 'working' : 'out';
 }
 
 function describeRole({ voter, report }: EnsembleMember): string {
@@ -73,4 +67,26 @@ export function isConnectionToPeer(
 /** Returns a function that shortens a member's name to its pod name, if that is unambiguous. */
 export function createMemberNameFormatter({ report, ensemble }: PageState): NameShortener {
   return createNameShortener([...report.peers, report.member, ...ensemble.members]);
+}
+
+/** Matches code in backticks, or a word that may be an IP address with or without a port. */
+const CODE_OR_ADDRESS = /`[^`]*`|\[[\da-f:.]+\]:\d+|[\w:][\w:./-]*[\w]/g;
+
+/**
+ * Adds the name to each peer's address in a sentence, as in `zk-2 (10.0.0.3:2888)`. Code stays as it
+ * is, and so does the address of a peer that the sentence already names.
+ */
+export function addPeerNames(text: string, state: PageState): string {
+  const formatName = createMemberNameFormatter(state);
+  const words: readonly string[] = text.match(CODE_OR_ADDRESS) ?? [];
+  return text.replace(CODE_OR_ADDRESS, (word) => {
+    const address = word.replace(/^(?:\[(.*)\]|([\d.]+)):\d+$/, '$1$2');
+    const [peer, another] = state.report.peers.filter(({ addresses }) =>
+      addresses.includes(address),
+    );
+    if (peer === undefined || another !== undefined) return word;
+    const name = formatName(peer.name);
+    const isNamed = words.some((one) => one === name || one.startsWith(`${name}.`));
+    return isNamed || name === address ? word : `${name} (${word})`;
+  });
 }

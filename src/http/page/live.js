@@ -133,7 +133,7 @@ function markAsOutdated() {
   if (root.dataset['stream'] === 'lost') return;
   root.dataset['stream'] = 'lost';
   const time = getSidecarTime().toISOString().slice(11, 19);
-  setText('stream', `No connection. The data is from ${time} UTC.`);
+  setText('stream', `No update since ${time} UTC`);
   const template = document.getElementById('disconnected');
   const { title = '', icon = '', spoken = '' } = template?.dataset ?? {};
   const sections = { verdict: template?.innerHTML ?? '' };

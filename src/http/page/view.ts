@@ -6,6 +6,12 @@ import type { Report } from '../../model/report.ts';
 import type { Transition } from '../../model/transition.ts';
 import { buildEnsembleView } from '../../quorum/ensemble/view.ts';
 import {
+  EMPTY_ENSEMBLE_HISTORY,
+  type EnsembleHistory,
+  recordEnsemble,
+  restorePodNames,
+} from './ensemble-history.ts';
+import {
   addStatusesToTimeline,
   EMPTY_TIMELINE,
   getCurrentMemberStatuses,
@@ -21,6 +27,7 @@ export interface PageState {
   readonly timeline: Timeline;
   /** The recent state changes of this member, such as a new role or verdict, oldest first. */
   readonly transitions: readonly Transition[];
+  readonly history: EnsembleHistory;
   /**
    * The combined health reports of all members. It contains only the local member's report unless
    * this sidecar queries the other sidecars (`--ask peers`).
@@ -65,7 +72,9 @@ export interface StatusPageDependencies {
 export function createStatusPageDataProvider(
   sources: StatusPageDependencies,
 ): StatusPageDataProvider {
+  const { view, profile, runbookUrl, probePort, transitions, onReport, stopSignal } = sources;
   let timeline = EMPTY_TIMELINE;
+  let history = EMPTY_ENSEMBLE_HISTORY;
   sources.onReport((report) => {
     const answers = sources.asked().peers?.answer.answers ?? null;
     timeline = addStatusesToTimeline(
@@ -73,8 +82,9 @@ export function createStatusPageDataProvider(
       getCurrentMemberStatuses(report, answers),
       Date.parse(report.at),
     );
+    const ensemble = combineLatestMemberReports(sources);
+    history = recordEnsemble(history, { report, ensemble, profile });
   });
-  const { view, profile, runbookUrl, probePort, transitions, onReport, stopSignal } = sources;
   return {
     report: view.report,
     onReport,
@@ -87,7 +97,8 @@ export function createStatusPageDataProvider(
       probePort: probePort(),
       report: view.report(),
       transitions: transitions(),
-      ensemble: combineLatestMemberReports(sources),
+      history,
+      ensemble: restorePodNames(combineLatestMemberReports(sources), history),
     }),
   };
 }

@@ -85,3 +85,50 @@ test('a member on a loopback address gets a link instead of a kubectl command', 
   assert.doesNotMatch(render('127.0.0.13'), /kubectl/);
   assert.doesNotMatch(render('127.example.com'), /href/);
 });
+
+test('the ports and the matrix agree whether an election connection is needed', async () => {
+  for (const [moment, isNeeded] of [
+    ['none-basic/follower-down-3s', false],
+    ['none-basic/two-down-12', true],
+  ] as const) {
+    const reports = await capturedReports(moment);
+    const running = reports.filter(({ role }) => role !== 'absent');
+    assert.ok(running.length > 0, moment);
+    for (const own of running) {
+      const others = reports.filter((report) => report !== own);
+      const ensemble = buildEnsembleView(buildEvidence([own, ...others]));
+      const needs = ensemble.links
+        .filter(({ role, between }) => role === 'election' && between.includes(own.member.name))
+        .map(({ need }) => need === 'needed');
+      const [, row = ''] = renderSection(createPageState(own, { ensemble }), 'ports').split(
+        '<small>election',
+      );
+      assert.equal(row.includes('of 2 expected'), needs.every(Boolean), moment);
+      assert.equal(row.includes('only in an election'), !isNeeded, moment);
+    }
+  }
+});
+
+test('the banner names the leader that only the server knows, but not without a quorum', () => {
+  const server = {
+    state: 'serving',
+    reason: null,
+    warning: null,
+    role: null,
+    leader: '10.96.8.12',
+    clusterId: null,
+  } as const;
+  const render = (inQuorum: boolean) => {
+    const asked = { ...STATES.leader.report.asked, server };
+    return renderSection(createPageState({ role: 'member', inQuorum, asked }), 'verdict');
+  };
+  assert.match(render(true), /Leader: <strong>zk-2</);
+  assert.doesNotMatch(render(false), /class="leader"/);
+});
+
+test('the banner names every leader of a split brain', () => {
+  const { ensemble } = STATES.asked;
+  const leaders = ensemble.members.slice(1).map(({ name }) => name);
+  const state = { ...STATES.asked, ensemble: { ...ensemble, leaders } };
+  assert.match(renderSection(state, 'verdict'), /Leaders: <strong>zk-1.+zk-2</);
+});

@@ -49,6 +49,15 @@ export const hostileState: PageState = createPageState(
     transitions: [
       { at: HOSTILE, kind: 'role', from: HOSTILE, to: HOSTILE, lastedMs: 5, detail: HOSTILE },
     ],
+    history: {
+      pods: new Map(),
+      states: new Map(),
+      leader: HOSTILE,
+      changes: [
+        { kind: 'leader', at: HOSTILE, from: HOSTILE, to: HOSTILE },
+        { kind: 'member', at: HOSTILE, name: HOSTILE, to: 'working' },
+      ],
+    },
     ensemble: {
       reports: new Map(),
       resolveName: (name) => name,

@@ -1,3 +1,4 @@
+import { EMPTY_ENSEMBLE_HISTORY } from '../../../src/http/page/ensemble-history.ts';
 import { STATUS_PAGE_SECTIONS } from '../../../src/http/page/render.ts';
 import {
   addStatusesToTimeline,
@@ -237,6 +238,7 @@ export function createPageState(report: Partial<Report>, more: Partial<PageState
     profile: zookeeper,
     timeline: createTimeline({ [own.member.name]: [[14 * 60_000, 'ready']] }),
     transitions: [],
+    history: EMPTY_ENSEMBLE_HISTORY,
     ensemble: view,
     probePort: 4888,
     runbookUrl: 'https://example.org/quorum-probe/RUNBOOK.md',

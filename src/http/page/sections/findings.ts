@@ -3,7 +3,7 @@ import { groupFindingsByCause, SYMPTOMS_HEADING } from '../../../problems/findin
 import { hasFindingTrait } from '../../../problems/findings.ts';
 import { canReadSockets } from '../../health.ts';
 import { renderOmittedItemsNote, renderTextWithInlineCode } from '../components.ts';
-import { listDisplayedMembers } from '../displayed-members.ts';
+import { addPeerNames, listDisplayedMembers } from '../displayed-members.ts';
 import { renderIcon } from '../icons.ts';
 import { EMPTY_MARKUP, type Markup, markup } from '../markup.ts';
 import { fillInPodName, renderMemberPageAccess } from '../pod-commands.ts';
@@ -20,16 +20,16 @@ const MAX_EVIDENCE_ROWS = 8;
  * Unrelated problems follow, and informational ones are collapsed.
  */
 export function renderFindings(state: PageState): Markup {
-  const { report, runbookUrl } = state;
+  const { report } = state;
   const { following, others, notes } = groupFindingsByCause(report.findings);
   const main = findMainProblem(report);
   const remaining = [...others, ...notes].filter((finding) => finding !== main);
   const visible = remaining.slice(0, MAX_FINDINGS - 1);
   const renderCard = (finding: Finding) => markup`<article class="finding ${finding.severity}">
-<h3>${renderIcon(finding.severity)} ${renderTextWithInlineCode(finding.summary)}</h3>${renderDetails(finding, state)}</article>`;
+<h3>${renderIcon(finding.severity)} ${renderSentence(finding.summary, state)}</h3>${renderDetails(finding, state)}</article>`;
   const collapsed = visible.filter(({ severity }) => severity === 'info').map(renderCard);
   return markup`<h2 class="sr-only">Findings</h2>
-${main === null ? renderNoFinding(state) : markup`<article class="finding">${renderDetails(main, state)}${renderSymptoms(following, runbookUrl)}</article>`}
+${main === null ? renderNoFinding(state) : markup`<article class="finding">${renderDetails(main, state)}${renderSymptoms(following, state)}</article>`}
 ${renderFaultyPeers(state)}
 ${visible.filter(({ severity }) => severity !== 'info').map(renderCard)}
 ${collapsed.length === 0 ? EMPTY_MARKUP : markup`<details id="notes"><summary>${formatCount(collapsed.length, 'informational finding')}</summary>${collapsed}</details>`}
@@ -38,7 +38,7 @@ ${renderOmittedItemsNote(remaining.length - visible.length)}`;
 
 function renderNoFinding({ report }: PageState): Markup {
   if (report.verdict === 'healthy')
-    return markup`<p class="muted">quorum-probe found no problem with this member.</p>`;
+    return markup`<p class="muted no-problem">quorum-probe found no problem with this member.</p>`;
   if (!canReadSockets(report))
     return markup`<p>quorum-probe cannot read the sockets of this pod, so it cannot identify a cause.</p>`;
   return markup`<p>quorum-probe has not identified a cause yet. The <a href="#checks">checks</a> show what it has observed.</p>`;
@@ -61,17 +61,22 @@ function renderFaultyPeers(state: PageState): Markup {
 
 function renderDetails(
   { code, severity, certainty, evidence, cause, remedy }: Finding,
-  { report, runbookUrl }: PageState,
+  state: PageState,
 ): Markup {
+  const { report, runbookUrl } = state;
   // The severity of an outage is reduced only to delay alerts, so `info` would contradict the verdict.
   const isReduced = severity === 'info' && hasFindingTrait(code, 'normal-in-election');
   const rating = isReduced
     ? markup`<span class="muted">expected during a start or an election</span>`
     : markup`<span class="badge ${severity}">${severity}</span> <span class="muted">${certainty}</span>`;
-  return markup`<dl><dt>Cause</dt><dd>${renderTextWithInlineCode(cause)}</dd>
-<dt>Remedy</dt><dd>${renderRemedy(fillInPodName(remedy, report))}</dd>
+  return markup`<dl><dt>Cause</dt><dd>${renderSentence(cause, state)}</dd>
+<dt class="remedy">Remedy</dt><dd class="remedy">${renderRemedy(fillInPodName(remedy, report))}</dd>
 ${evidence.length === 0 ? EMPTY_MARKUP : markup`<dt>Evidence</dt><dd>${renderEvidence(evidence)}</dd>`}
 <dt>Runbook</dt><dd>${renderRunbookLink(code, runbookUrl)} ${rating}</dd></dl>`;
+}
+
+function renderSentence(text: string, state: PageState): readonly Markup[] {
+  return renderTextWithInlineCode(addPeerNames(text, state));
 }
 
 /**
@@ -83,11 +88,11 @@ function renderRemedy(remedy: string): readonly Markup[] {
   return sentences.map((sentence) => markup`<p>${renderTextWithInlineCode(sentence)}</p>`);
 }
 
-function renderSymptoms(symptoms: readonly Finding[], runbookUrl: string | null): Markup {
+function renderSymptoms(symptoms: readonly Finding[], state: PageState): Markup {
   if (symptoms.length === 0) return EMPTY_MARKUP;
   const items = symptoms.map(
     ({ code, summary }) =>
-      markup`<li>${renderRunbookLink(code, runbookUrl)}: ${renderTextWithInlineCode(summary)}</li>`,
+      markup`<li>${renderRunbookLink(code, state.runbookUrl)}: ${renderSentence(summary, state)}</li>`,
   );
   return markup`<div class="symptoms"><p>${SYMPTOMS_HEADING}:</p><ul>${items}</ul></div>`;
 }

@@ -2,6 +2,7 @@ import { type EnsembleTopology, getCombinedLinkStatus } from '../../../model/ens
 import { renderOmittedItemsNote } from '../components.ts';
 import { buildDisplayedTopology } from '../displayed-connections.ts';
 import { type DisplayedMember, listDisplayedMembers } from '../displayed-members.ts';
+import { LEADER_ICON } from '../icons.ts';
 import { EMPTY_MARKUP, type Markup, markup } from '../markup.ts';
 import { CONNECTION_STATUS_LABELS, FAULTY_CONNECTION_STATUSES } from '../text.ts';
 import type { PageState } from '../view.ts';
@@ -16,6 +17,14 @@ const NODE_HEIGHT = 44;
 /** The top margin of the graph in pixels, which leaves room for the "this member" label. */
 const MARGIN = 18;
 const CHAR_WIDTH = 9;
+
+/** The meaning of each style of line. `troubled` also stands for `one-sided`, which looks the same. */
+const LEGEND = [
+  ['linked', 'connected'],
+  ['optional', 'connected, not needed now'],
+  ['troubled', 'not working properly'],
+  ['missing', 'missing'],
+] as const;
 
 interface GraphNode {
   readonly member: DisplayedMember;
@@ -48,7 +57,16 @@ export function drawEnsembleGraph(state: PageState): Markup {
     .join('; ');
   return markup`<svg class="graph" role="img" aria-label="${description}" viewBox="0 0 ${WIDTH} ${height}">
 ${edges}${nodes.map((node) => drawNode(node, nodeWidth, isCompact))}</svg>
+${renderLegend()}
 ${renderOmittedItemsNote(state.ensemble.members.length - members.length)}`;
+}
+
+function renderLegend(): Markup {
+  const items = LEGEND.map(
+    ([tone, label]) =>
+      markup`<span><svg class="swatch" viewBox="0 0 20 18" aria-hidden="true"><path class="stroke ${tone}" d="M0 9H20"/></svg>${label}</span> `,
+  );
+  return markup`<p class="legend">${items}<span>${LEADER_ICON}leader</span></p>`;
 }
 
 /**
@@ -71,7 +89,7 @@ function drawEdge(view: EnsembleTopology, from: GraphNode, to: GraphNode): Marku
     fault === undefined
       ? EMPTY_MARKUP
       : markup`<g transform="translate(${(from.x + to.x) / 2} ${(from.y + to.y) / 2})"><circle r="8"/><text y="4">${fault === 'missing' ? '✕' : '!'}</text></g>`;
-  return markup`<g class="edge ${tone}"><title>${title}</title><path d="M${from.x} ${from.y}L${to.x} ${to.y}"/>${badge}</g>`;
+  return markup`<g class="edge ${tone}"><title>${title}</title><path class="stroke ${tone}" d="M${from.x} ${from.y}L${to.x} ${to.y}"/>${badge}</g>`;
 }
 
 function drawNode({ member, x, y }: GraphNode, width: number, isCompact: boolean): Markup {

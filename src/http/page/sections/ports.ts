@@ -57,7 +57,7 @@ function buildRow(state: PageState, port: PortReport, stalled: number): readonly
   return [
     markup`${port.port}<small>${port.role}${isStrict ? ', mTLS' : ''}</small>`,
     renderListener(state, port),
-    renderEstablished(port),
+    renderEstablished(state, port),
     stalled > 0 ? renderStatusLabel('stalled', stalled) : 0,
     listener === null ? '–' : renderQueue(listener.acceptQueue, listener.acceptQueue),
     renderQueue(unreadBytes, formatBytes(unreadBytes)),
@@ -90,7 +90,18 @@ function renderListener(
   return markup`not listening${isLeaderOnly ? markup`<small>only the leader listens</small>` : EMPTY_MARKUP}`;
 }
 
-function renderEstablished({ links: { inbound, outbound, expected } }: PortReport): Markup {
-  const expectation = expected === null ? '' : ` of ${expected} expected`;
-  return markup`<strong>${inbound + outbound}</strong>${expectation}<small>${inbound} in, ${outbound} out</small>`;
+function renderEstablished(
+  { report, profile }: PageState,
+  { role, links: { inbound, outbound, expected } }: PortReport,
+): Markup {
+  // The matrix and the graph also require these connections only of a member that looks for a leader.
+  const isOptional =
+    expected !== null &&
+    report.role !== 'looking' &&
+    profile.ports.some(
+      (spec) => spec.role === role && spec.links.kind === 'pairwise' && spec.mayBeIdleCut,
+    );
+  const expectation = expected === null || isOptional ? '' : ` of ${expected} expected`;
+  const note = isOptional ? markup`<small>needed only in an election</small>` : EMPTY_MARKUP;
+  return markup`<strong>${inbound + outbound}</strong>${expectation}<small>${inbound} in, ${outbound} out</small>${note}`;
 }

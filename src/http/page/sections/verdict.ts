@@ -1,9 +1,12 @@
 import { formatEnsembleHealthLine } from '../../../model/ensemble.ts';
 import { OUTAGE_REASON_DESCRIPTIONS } from '../../../problems/outage-reasons.ts';
 import { formatDuration } from '../../../util/pure/duration.ts';
+import { formatNameList } from '../../../util/pure/lists.ts';
 import { renderTextWithInlineCode } from '../components.ts';
-import { renderIcon } from '../icons.ts';
+import { addPeerNames, createMemberNameFormatter } from '../displayed-members.ts';
+import { LEADER_ICON, renderIcon } from '../icons.ts';
 import { EMPTY_MARKUP, type Markup, markup } from '../markup.ts';
+import { findDisplayedLeaders } from '../member-states.ts';
 import {
   explainMemberHealth,
   formatHealthHeadline,
@@ -37,8 +40,20 @@ export function renderHealthBanner(state: PageState): Markup {
 <div class="verdict ${tone}">${renderIcon(tone)}<div>
 <p class="badges">${verdict}<strong class="badge ${readiness.tone}">${readiness.label}</strong></p>
 <h1>${formatHealthHeadline(report)}${renderDuration(state)}</h1>
-<p class="reason">${renderTextWithInlineCode(explainMemberHealth(report, profile, nowMs))}</p>
+${renderLeader(state)}<p class="reason">${renderTextWithInlineCode(addPeerNames(explainMemberHealth(report, profile, nowMs), state))}</p>
 </div></div>`;
+}
+
+/** Names the leader, or else the last known one. Some systems have no leader. */
+function renderLeader(state: PageState): Markup {
+  const formatName = createMemberNameFormatter(state);
+  const leaders = findDisplayedLeaders(state).map(formatName);
+  const last = state.history.leader;
+  if (leaders.length > 0)
+    return markup`<p class="leader">${LEADER_ICON}${leaders.length > 1 ? 'Leaders' : 'Leader'}: <strong>${formatNameList(leaders)}</strong></p>`;
+  return last === null
+    ? EMPTY_MARKUP
+    : markup`<p class="leader">Last known leader: <strong>${formatName(last)}</strong></p>`;
 }
 
 /** Replaces the ensemble's verdict, which describes only the quorum and would then be misleading. */
@@ -54,11 +69,22 @@ function renderBlockedWrites({ report: { quorum }, runbookUrl }: PageState): Mar
  * (`--ask peers`), an "unknown" result is hidden, because it is normal for a follower to have too
  * little data. It is shown if the voters are unknown, because its text says how to find them out.
  */
-function renderEnsembleVerdict({ report, ensemble: { asked }, nowMs }: PageState): Markup {
+function renderEnsembleVerdict(state: PageState): Markup {
+  const { report, ensemble, nowMs } = state;
   const { verdict } = report.ensemble;
-  const isUninformative = !asked && verdict === 'unknown' && !report.quorum.votersAssumed;
+  const isUninformative = !ensemble.asked && verdict === 'unknown' && !report.quorum.votersAssumed;
   if (getWarmUpPhase(report) === 'starting' || isUninformative) return EMPTY_MARKUP;
-  return markup`<p class="ensemble-verdict ${verdict}">${renderIcon(verdict)}<span><strong>Ensemble ${verdict}</strong> ${formatEnsembleHealthLine(report.ensemble, nowMs)}</span></p>`;
+  // Without a quorum, every running member looks for a leader, so a list of them adds nothing.
+  const isLooking = (name: string) =>
+    ensemble.members.some((member) => member.name === name && member.report?.role === 'looking');
+  const troubles = report.ensemble.troubles.filter(
+    ({ kind, members }) => !(verdict === 'broken' && kind === 'out' && members.every(isLooking)),
+  );
+  const line = addPeerNames(
+    formatEnsembleHealthLine({ ...report.ensemble, troubles }, nowMs),
+    state,
+  );
+  return markup`<p class="ensemble-verdict ${verdict}">${renderIcon(verdict)}<span><strong>Ensemble ${verdict}</strong> ${line}</span></p>`;
 }
 
 /** Renders the time since the member's role, readiness or overall health last changed. */

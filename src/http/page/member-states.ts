@@ -1,0 +1,34 @@
+/** Decides which member the status page shows as the leader, and in which state it shows each member. */
+import type { EnsembleMember, EnsembleView } from '../../model/ensemble.ts';
+import type { Profile } from '../../model/profile.ts';
+import type { Report } from '../../model/report.ts';
+import { findLeaders } from '../../quorum/ensemble/leaders.ts';
+import { type DisplayedVoterState, getVoterState } from './timeline.ts';
+
+export interface EnsembleSnapshot {
+  readonly report: Report;
+  readonly ensemble: EnsembleView;
+  readonly profile: Profile;
+}
+
+/** Returns the leader's name, or several in a split brain. The list is empty if no leader is known. */
+export function findDisplayedLeaders({
+  report,
+  ensemble,
+  profile,
+}: EnsembleSnapshot): readonly string[] {
+  const leaders = findLeaders(ensemble, profile.quorum);
+  if (leaders.length > 0) return leaders;
+  // A server that has lost its quorum can still name its last leader.
+  const named = report.inQuorum === true ? report.asked.server?.leader : null;
+  return named ? [ensemble.resolveName(named)] : [];
+}
+
+export function getMemberState(report: Report, member: EnsembleMember): DisplayedVoterState {
+  return getVoterState(report.ensemble, member.name) ?? getObserverState(member);
+}
+
+function getObserverState({ report }: EnsembleMember): DisplayedVoterState {
+  if (report === null || report.inQuorum === null) return 'unknown';
+  return report.inQuorum ? 'working' : 'out';
+}
