@@ -149,6 +149,8 @@ export const serverStatusSchema = z.strictObject({
    * among the eligible members. An entry is null if the server knows no address for that voter.
    */
   activeVoters: z.array(printableTextSchema.nullable()).max(MAX_SERVER_MEMBERS).optional(),
+  /** The number of members that the server knows, including itself, if it has no `members` list. */
+  knownMembers: countSchema.optional(),
   /** True if the server knows no other member, not even a failed one. A `members` list with one entry says the same. */
   isAlone: z.boolean().optional(),
   /** How many peers' heartbeats reach the server. Absent unless the system gossips. */

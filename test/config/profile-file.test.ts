@@ -167,8 +167,13 @@ const REFUSALS: readonly (readonly [string, string | RegExp, string, string])[] 
     'name: Etcd',
     'name: must start with a letter and consist of at most 31 lowercase letters, digits and dashes',
   ],
-  [ETCD, 'title: etcd', 'title: 7', 'title is missing, and must be a string'],
-  [ETCD, 'title: etcd\n', '', 'title is missing, and must be a string'],
+  [ETCD, 'title: etcd', 'title: 7', 'title: must be a string'],
+  [
+    ETCD,
+    'title: etcd\n',
+    '',
+    'title is missing, and must be a string; add it, or check its indentation',
+  ],
   [ETCD, '- 2380', '- 23800000', 'ports[1].ports[0]: must be a port number from 1 to 65535'],
   [ETCD, '- 2380', '- peer', 'ports[1].ports[0]: must be a port number'],
   [
@@ -205,7 +210,7 @@ const REFUSALS: readonly (readonly [string, string | RegExp, string, string])[] 
     ETCD,
     /perPair:\n +least: 1\n +usual: 2/,
     'perPair: null',
-    'ports[1].links.perPair is missing, and must be a mapping of connection counts, such as {least: 1, usual: 1}; add it, or check its indentation',
+    'ports[1].links.perPair: must be a mapping of connection counts, such as {least: 1, usual: 1}',
   ],
   [ETCD, 'ownWord: null', 'ownWord: ruok', 'ownWord: must be one of: srvr'],
   [ETCD, 'least: 1', 'least: 0', 'ports[1].links.perPair.least: must be at least 1'],
@@ -241,7 +246,7 @@ const REFUSALS: readonly (readonly [string, string | RegExp, string, string])[] 
     ETCD,
     'title: client port',
     'titel: client port',
-    'ports[0].title is missing, and must be a string',
+    'ports[0].title is missing, and must be a string; add it, or check its indentation',
   ],
   [
     ETCD,

@@ -123,9 +123,10 @@ async function queryQuorum(
     ...risks,
     ...(incomplete.length > 0 && { knownVoters: Math.max(...incomplete) }),
   };
-  const alone = masters.every(({ knownSentinels }) => knownSentinels === 1) && { isAlone: true };
+  const knownMembers = Math.max(...masters.map(({ knownSentinels }) => knownSentinels));
+  const known = { knownMembers, ...(knownMembers === 1 && { isAlone: true }) };
   if (usable.every((count) => count === null))
-    return createServerStatus('not-serving', { reason: problem, failover, ...alone });
+    return createServerStatus('not-serving', { reason: problem, failover, ...known });
   const atRisk = masters.find(
     ({ requiredSentinels }, index) => usable[index] === requiredSentinels,
   );
@@ -136,7 +137,7 @@ async function queryQuorum(
         ? null
         : `${describeRequirement(atRisk)}, and only that many are reachable`,
     failover,
-    ...alone,
+    ...known,
     ...readTiltMode(info),
   });
 }

@@ -79,7 +79,6 @@ export function deriveStatusFromHttpResponses(
   const leaderEntry = entries.find(({ id }) => id !== null && id === leaderId);
   const redundancy = readRedundancy(query, responses);
   const risks = rules.filter(({ stopRisk }) => stopRisk !== undefined);
-  const activeVoters = readActiveVoters(query, responses);
   return createServerStatus(state, {
     ...describeRefusal(rules),
     ...(!rules.some((rule) => rule.refusal) && describeUnreadRefusal(query, responses, budget)),
@@ -90,7 +89,7 @@ export function deriveStatusFromHttpResponses(
     ...(query.members?.rejoinsWithoutVote && members === null && { areVotesUnread: true }),
     role: rules.find((rule) => rule.role !== undefined)?.role ?? deriveRole(selfId, leaderId),
     leader: extractHost(readValue(responses, query.leader)) ?? leaderEntry?.member.hosts[0] ?? null,
-    ...(activeVoters !== undefined && { activeVoters }),
+    ...readActiveVoters(query, responses),
     ...common,
   });
 }
@@ -214,17 +213,19 @@ function readMembers(
 function readActiveVoters(
   { activeVoters }: HttpStatusQuery,
   responses: HttpResponses,
-): ServerStatus['activeVoters'] {
-  if (activeVoters === undefined) return undefined;
+): Pick<ServerStatus, 'activeVoters' | 'knownMembers'> {
+  if (activeVoters === undefined) return {};
   const ids = readValue(responses, activeVoters.ids);
   const nodes = readValue(responses, activeVoters.nodes);
-  if (nodes === undefined || !Array.isArray(ids) || ids.length > MAX_SERVER_MEMBERS)
-    return undefined;
-  return ids.map((id: unknown) =>
-    typeof id === 'string'
-      ? extractHost(readValue(getField(nodes, id), activeVoters.address))
-      : null,
-  );
+  if (nodes === undefined || !Array.isArray(ids) || ids.length > MAX_SERVER_MEMBERS) return {};
+  return {
+    activeVoters: ids.map((id: unknown) =>
+      typeof id === 'string'
+        ? extractHost(readValue(getField(nodes, id), activeVoters.address))
+        : null,
+    ),
+    knownMembers: Object.keys(nodes ?? {}).length,
+  };
 }
 
 /**

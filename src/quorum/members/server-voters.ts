@@ -49,7 +49,10 @@ export function preferServerReportedMembers(
   const leaderMembers = findLeaderMembers(observation.asked);
   const entries = leaderMembers ?? status?.members ?? null;
   const isStandalone = status?.role == null ? wasStandalone : status.role === 'standalone';
-  if (configured.kind === 'unset' && entries === null && isStandalone) return SINGLE_SERVER;
+  if (configured.kind === 'unset' && entries === null)
+    return isStandalone
+      ? SINGLE_SERVER
+      : (deriveUnlistedEnsemble(status, observation) ?? configured);
   if (isServerListedAlone(observation) && doesAnotherMemberLead(observation)) return configured;
   // Keep the configured members if they have a custom quorum definition that the server's member
   // list does not include, such as an external tiebreaker.
@@ -68,6 +71,31 @@ export function preferServerReportedMembers(
 }
 
 const SINGLE_SERVER: Ensemble = { kind: 'size', voters: 1, observers: 0 };
+
+/**
+ * Derives the voters from a server that has no lasting member list. It reports only a count, or the members that
+ * vote at the moment, so a configured list outranks it. A server that knows no other member proves no size,
+ * because it may have formed a cluster of its own.
+ */
+function deriveUnlistedEnsemble(
+  status: ServerStatus | undefined,
+  { podAddresses }: Pick<Observation, 'podAddresses'>,
+): Ensemble | null {
+  const { knownMembers = 0, activeVoters } = status ?? {};
+  if (knownMembers <= 1) return null;
+  if (activeVoters === undefined) return { kind: 'size', voters: knownMembers, observers: 0 };
+  const [own] = podAddresses ?? [];
+  if (own === undefined || activeVoters.length === 0) return null;
+  const voters = activeVoters.map((address, index) => ({
+    ...toHostName(address ?? `unnamed-${index}`),
+    observer: false,
+  }));
+  const votes = podAddresses?.some((address) => activeVoters.includes(address));
+  return {
+    kind: 'members',
+    members: votes ? voters : [...voters, { ...toHostName(own), observer: true }],
+  };
+}
 
 /**
  * Returns true if the local server's member list has only one entry. A list that the server reported

@@ -49,6 +49,8 @@ export function evaluateAllToAllQuorum(
           ? IN_QUORUM
           : createUnknownMembership('assumed-voters'),
     };
+  if (majority === null && isServingObserver(input))
+    return { role: 'member', basis: 'member', ...result, inQuorum: IN_QUORUM };
   const leader = result.inQuorum.kind === 'in' ? findStalledLeaderConnection(input) : undefined;
   return leader === undefined
     ? { role: 'member', basis: 'member', ...result }
@@ -60,6 +62,20 @@ export function evaluateAllToAllQuorum(
         unmatched: 0,
         lostLeader: leader,
       };
+}
+
+/**
+ * A member without a vote may withhold the member list, so that the size stays unknown. It needs no majority of its
+ * own, so its server's status decides as long as all of its connections work.
+ */
+function isServingObserver({ observation, quorumPeers }: QuorumRuleInput): boolean {
+  const status = getFreshServerStatus(observation)?.status;
+  return (
+    status?.state === 'serving' &&
+    status.role === 'observer' &&
+    countConnectedPeers(quorumPeers.members) > 0 &&
+    quorumPeers.members.every((peer) => peer.status !== 'stalled')
+  );
 }
 
 /**
