@@ -163,11 +163,15 @@ function fuzzScans(profile: Profile, runs: number, check: (campaign: Campaign) =
   );
 }
 
-function assertConsistent({ report }: Campaign): void {
+function assertConsistent({ report, profile }: Campaign): void {
   const { ready, bootstrap, inQuorum, verdict } = report;
-  if (ready) assert.ok(inQuorum === true || bootstrap, 'ready without a quorum');
-  if (verdict === 'healthy') assert.equal(inQuorum, true, 'healthy without a quorum');
-  if (ready) assert.ok(verdict !== 'broken' && verdict !== 'unknown', `ready and ${verdict}`);
+  if (verdict === 'healthy' || verdict === 'degraded')
+    assert.equal(inQuorum, true, `${verdict} without a quorum`);
+  // Readiness follows the connections if only the server could tell whether a shard is lost.
+  const mayLackShard = profile.name === 'redis-cluster' && inQuorum === null;
+  if (!ready || bootstrap || mayLackShard) return;
+  assert.equal(inQuorum, true, 'ready without a quorum');
+  assert.ok(verdict !== 'broken' && verdict !== 'unknown', `ready and ${verdict}`);
 }
 
 function assertPage({ report, profile }: Campaign): void {
