@@ -4,7 +4,14 @@
  */
 import { formatNameList } from '../util/pure/lists.ts';
 import { type Copies, needsAnotherMember, type RepairState } from './repair-state.ts';
-import { addRequirement, createStep, type Step, type Steps } from './steps.ts';
+import {
+  addRequirement,
+  createStep,
+  getEffect,
+  hasAction,
+  type Step,
+  type Steps,
+} from './steps.ts';
 
 export interface Rebuild {
   /** Sentences that say what to rule out first. */
@@ -46,6 +53,31 @@ export function listRebuildSteps({ before, quorumCheck, repair, recovery }: Rebu
     ...addRequirement('other-copy', repair ?? []),
     ...(repair === undefined ? guide : addRequirement('no-other-copy', guide)),
   ];
+}
+
+export function dependsOnCopies({ requires = [] }: Step): boolean {
+  return requires.includes('other-copy') || requires.includes('no-other-copy');
+}
+
+/**
+ * Completes the steps of a custom profile, so that they are selected like those of a rebuild. A step that discards
+ * data needs another copy, unless the profile has given it a condition or a backup of its own.
+ */
+export function addCopyProtection(steps: Steps): Steps {
+  const guarded = steps.flatMap((step, index) =>
+    step.action !== 'discard-data' ||
+    dependsOnCopies(step) ||
+    hasAction(steps.slice(0, index), 'back-up', 'protect-copies')
+      ? step
+      : addRequirement('other-copy', [step]),
+  );
+  const needsQuorum = (step: Step) =>
+    getEffect(step) === 'discards-data' && step.requires?.includes('quorum');
+  const first = guarded.findIndex((step) => dependsOnCopies(step) || needsQuorum(step));
+  if (first < 0) return guarded;
+  const check = createStep('check-quorum', 'Check that the other members have a quorum.');
+  const missing = [check, ...(guarded.some(dependsOnCopies) ? listRebuildSteps({}) : [])];
+  return guarded.toSpliced(first, 0, ...missing.filter(({ action }) => !hasAction(steps, action)));
 }
 
 /** What the copies allow, and the steps that precede and follow the repair of one member. */

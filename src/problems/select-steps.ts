@@ -11,6 +11,7 @@ import {
   type CopyDecision,
   decideWithoutQuorum,
   decideWithQuorum,
+  dependsOnCopies,
   protectAllCopies,
 } from './rebuild.ts';
 import { createGeneralState, type RepairState } from './repair-state.ts';
@@ -30,11 +31,17 @@ import {
 /** The cases that the printed steps cover. An unknown quorum is assumed to exist, unless both cases allow a repair. */
 type Branch = 'quorum' | 'no-quorum' | 'both';
 
+const NO_STEP_APPLIES = createStep(
+  'check',
+  "The profile has no step for the ensemble's present state. Read the system's own documentation.",
+);
+
 export function selectSteps(steps: Steps, state: RepairState): Step[] {
   if (state.confirmation !== undefined)
     return withholdChanges(steps, state.confirmation, state.code);
   const branch = chooseBranch(steps, state);
   const possible = selectBranch(selectByCopies(steps, state, branch), branch);
+  if (possible.length === 0) return [NO_STEP_APPLIES];
   const complete = addMissingRestart(protectEphemeralData(possible, state));
   const guarded = guardTemplateChange(namePodsToRestart(complete, state), state);
   return mergeNotes(guarded).map((step) => fillInNames(step, state));
@@ -73,7 +80,10 @@ function chooseBranch(steps: Steps, state: RepairState): Branch {
 
 function selectBranch(steps: Steps, branch: Branch): Step[] {
   return steps.flatMap((step) => {
-    const only = step.requires?.find((one) => one === 'quorum' || one === 'no-quorum');
+    const [only, ...more] = new Set(
+      step.requires?.filter((one) => one === 'quorum' || one === 'no-quorum'),
+    );
+    if (more.length > 0) return [];
     if (only === undefined || only === branch) return step;
     if (branch !== 'both') return [];
     return { ...step, text: `${only === 'quorum' ? 'With' : 'Without'} a quorum: ${step.text}` };
@@ -84,7 +94,7 @@ function selectBranch(steps: Steps, branch: Branch): Step[] {
 function selectByCopies(steps: Steps, state: RepairState, branch: Branch): Steps {
   if (!hasAction(steps, 'protect-copies')) return steps;
   const isRepair = ({ requires = [] }: Step): boolean => requires.includes('other-copy');
-  const { mayEmpty, needsRecovery, before, after } = steps.some(isRepair)
+  const { mayEmpty, needsRecovery, before, after } = steps.some(dependsOnCopies)
     ? decideRebuild(steps, state, branch)
     : protectAllCopies(state);
   const lastRepair = steps.findLast(isRepair);
@@ -92,7 +102,7 @@ function selectByCopies(steps: Steps, state: RepairState, branch: Branch): Steps
     if (step.action === 'protect-copies') return before;
     if (step.action === 'check-quorum') return mayEmpty ? describeQuorum(step, state, branch) : [];
     if (step.requires?.includes('no-other-copy')) {
-      if (!needsRecovery) return [];
+      if (!needsRecovery || isRepair(step)) return [];
       return mayEmpty ? { ...step, text: `Only if no member has intact data: ${step.text}` } : step;
     }
     if (!isRepair(step)) return step;

@@ -154,6 +154,9 @@ export function mergeNotes(steps: Steps): Step[] {
       merged[merged.length - 1] = {
         ...(last.action === 'note' ? step : last),
         text: `${last.text} ${step.text}`,
+        ...((last.commands ?? step.commands) && {
+          commands: [...(last.commands ?? []), ...(step.commands ?? [])],
+        }),
       };
   }
   return merged;

@@ -2,9 +2,21 @@ import type { LogSignature } from '../../model/log-schema.ts';
 import type { TroubleshootingAdvice } from '../../model/profile.ts';
 import { FINDING_STEPS } from '../../problems/finding-remedies.ts';
 import type { FindingCode } from '../../problems/findings.ts';
-import { addRequirement, fillInSteps, type StepAction, type Steps } from '../../problems/steps.ts';
+import { addCopyProtection } from '../../problems/rebuild.ts';
+import {
+  addRequirement,
+  fillInSteps,
+  hasAction,
+  type StepAction,
+  type Steps,
+} from '../../problems/steps.ts';
 import { listStaleAddressSteps } from '../../report/findings/stale-addresses.ts';
-import { type Sentences, splitText, type TextRemedy } from '../../report/text-remedies.ts';
+import {
+  readSignatureSteps,
+  type Sentences,
+  splitText,
+  type TextRemedy,
+} from '../../report/text-remedies.ts';
 import { KEEP_RUNNING_MEMBERS } from './cause-remedies.ts';
 
 /** The findings whose remedy is one step that is a backup, a restart, or a change that a restart must follow. */
@@ -49,7 +61,12 @@ function listStepsWithoutQuorum(code: string, advice: TroubleshootingAdvice): St
   return code === 'pods-outdated' || code === 'parallel-gated-set' ? [KEEP_RUNNING_MEMBERS] : [];
 }
 
+export function readLogSteps(signature: LogSignature): Steps {
+  const steps = readSignatureSteps(signature);
+  return signature.steps === undefined ? steps : addCopyProtection(steps);
+}
+
 /** Returns true if the signature shows that the member's data is damaged or gone. */
-export function needsRebuild({ steps = [], rebuild }: LogSignature): boolean {
-  return rebuild !== undefined || steps.some(({ action }) => action === 'protect-copies');
+export function needsRebuild(signature: LogSignature): boolean {
+  return signature.rebuild !== undefined || hasAction(readLogSteps(signature), 'protect-copies');
 }

@@ -1,7 +1,7 @@
-import { readSignatureSteps } from '../../../report/text-remedies.ts';
 import { groupBy } from '../../../util/pure/collections.ts';
 import { joinWithAnd } from '../../../util/pure/lists.ts';
 import type { LogErrorMatch } from '../../logs/scanner.ts';
+import { readLogSteps } from '../../problems/problem-steps.ts';
 import { createDiagnosedProblem } from './evaluate-member.ts';
 import type { DiagnosedProblem } from './schema.ts';
 
@@ -38,7 +38,7 @@ export function explainLoggedError(
     title,
     summary: `The log${member === '' ? '' : ` of ${member}`} shows that ${title}.`,
     cause,
-    steps: readSignatureSteps(signature),
+    steps: readLogSteps(signature),
     evidence: lines,
     severity: mayBeIntended ? 'warning' : 'critical',
     certainty: symptom || suspected || mayBeIntended ? 'suspected' : 'confirmed',
