@@ -142,6 +142,14 @@ export const logRulesSchema = z
         .describe(
           'Matches a log line that shows that the member has joined the cluster. Errors before that line are treated as resolved.',
         ),
+      startsAlone: pattern
+        .optional()
+        .describe(
+          'Matches a line that shows that the server has given up joining, and starts a cluster of its own. In that run, only peerJoined then shows a join.',
+        ),
+      peerJoined: pattern
+        .optional()
+        .describe('Matches a line that shows that a peer has joined a server that started alone.'),
       reachedLeader: pattern
         .optional()
         .describe(

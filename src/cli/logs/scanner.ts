@@ -92,12 +92,14 @@ const compiledPatterns = new Map<string, LogPattern>();
  * a `PatternTimeoutError` if a custom pattern takes too long.
  */
 export function createLogScanner(rules: LogRules): LogScanner {
-  const [started, running, joined, left, reachedLeader] = [
+  const [started, running, joined, left, reachedLeader, startsAlone, peerJoined] = [
     rules.started,
     rules.running,
     rules.joined,
     rules.left,
     rules.reachedLeader,
+    rules.startsAlone,
+    rules.peerJoined,
   ].map(compile);
   const matchers = rules.signatures.map((signature, rank) => ({
     signature,
@@ -129,6 +131,8 @@ export function createLogScanner(rules: LogRules): LogScanner {
   let advisory: RankedMatch | null = null;
   // True from the server's start until its first join.
   let isStarting = false;
+  // True while the server runs a cluster of its own, so that the end of its start is no join.
+  let isAlone = false;
 
   const matches = (pattern: LogPattern | null | undefined, line: LogLine): boolean =>
     findMatchingForm(pattern ?? null, line, budget) !== null;
@@ -190,7 +194,8 @@ export function createLogScanner(rules: LogRules): LogScanner {
   }
 
   function findEvent(line: LogLine): LogEvent | null {
-    if (matches(joined, line)) return 'joined';
+    if (isAlone && matches(peerJoined, line)) return 'joined';
+    if (matches(joined, line)) return isAlone ? 'running' : 'joined';
     if (matches(started, line)) return 'started';
     if (matches(left, line)) return 'left';
     if (matches(reachedLeader, line)) return 'reachedLeader';
@@ -212,6 +217,7 @@ export function createLogScanner(rules: LogRules): LogScanner {
       const isRejoin = hasJoined && !isStarting;
       if (!isRejoin || !cause?.signature.persistent) cause = null;
       isStarting = !hasJoined;
+      isAlone = false;
       symptoms = symptoms.filter((one) => hasJoined && hasOtherSubject(one, line));
       if (!hasJoined) recurrences.clear();
       metPreconditions.clear();
@@ -256,6 +262,7 @@ export function createLogScanner(rules: LogRules): LogScanner {
       if (line.text !== '') replenishBudget(budget);
       if (line.original !== '') replenishBudget(budget);
       forgetResolved(line);
+      isAlone ||= matches(startsAlone, line);
       const event = findEvent(line);
       if (event !== null) applyEvent(event, line);
       const match = findMatch(line);

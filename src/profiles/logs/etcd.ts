@@ -166,13 +166,13 @@ export const ETCD_LOG_RULES: LogRules = {
       changesData: true,
       persistent: true,
     },
-    // ValidateClusterAndAssignIDs (membership/cluster.go) returns this error.
+    // ValidateClusterAndAssignIDs (membership/cluster.go) returns the first error, and VerifyJoinExisting the second.
     {
       code: 'initial-cluster-mismatch',
-      pattern: /error validating peerURLs/.source,
+      pattern: /error validating peerURLs|couldn't find local name/.source,
       title: '--initial-cluster does not match the member list',
       cause:
-        'The member joins an existing cluster with peer URLs that differ from the registered ones.',
+        'The initial cluster lacks this member, or its peer URLs differ from the registered ones.',
       ...defineSteps(
         createStep(
           'change-setting',
@@ -181,7 +181,7 @@ export const ETCD_LOG_RULES: LogRules = {
         ),
         createStep(
           'change-setting',
-          'Give this member the peer addresses that the other members have registered. Add and remove no member until the quorum is back.',
+          'Give this member an initial cluster with all registered members and their peer URLs, including its own, and set its initial cluster state to existing. Add and remove no member until the quorum is back.',
           { requires: ['no-quorum'] },
         ),
       ),

@@ -12,6 +12,9 @@ const JOINED = /Server startup complete/.source;
 export const RABBITMQ_LOG_RULES: LogRules = {
   started: /Starting RabbitMQ \d/.source,
   joined: JOINED,
+  // rabbit_mnesia and rabbit_node_monitor log these lines.
+  startsAlone: /Starting as a blank standalone node/.source,
+  peerJoined: /rabbit on node \S{1,300} up\b/.source,
   left: `${IN_MINORITY}|RabbitMQ is asked to stop`,
   signatures: [
     DISK_FULL,
@@ -49,12 +52,15 @@ export const RABBITMQ_LOG_RULES: LogRules = {
       onlyWhileOut: true,
       suspected: true,
     },
-    // dist_util logs the rejection on the accepting node, and rabbit_nodes_common prints the hint
-    // on the dialing node.
+    // dist_util logs the rejection on the accepting node, in older releases as a "disallowed node", and
+    // rabbit_nodes_common prints the hint on the dialing node.
     {
       code: 'cookie-mismatch',
-      pattern: /Invalid challenge reply|TCP connection succeeded but Erlang distribution failed/
-        .source,
+      pattern:
+        /Invalid challenge reply|Connection attempt from disallowed node|TCP connection succeeded but Erlang distribution failed/
+          .source,
+      // A rejected CLI tool does not keep the node out of its cluster.
+      unless: /Connection attempt from (?:disallowed )?node '?rabbitmqcli/.source,
       title: 'an Erlang connection is rejected, probably because the cookies differ',
       cause:
         'Two nodes, or a node and a CLI tool, have different cookies. This node may have the right one.',

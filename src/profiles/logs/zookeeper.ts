@@ -145,7 +145,7 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
     },
     {
       code: 'invalid-configuration',
-      pattern: /QuorumPeerConfig\$ConfigException/.source,
+      pattern: /QuorumPeerConfig\$ConfigException|^Invalid config, exiting/.source,
       title: 'the server cannot load its configuration',
       cause:
         'zoo.cfg or a file that it names is missing, is unreadable, or has an invalid setting.',
@@ -184,6 +184,8 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       ),
       changesData: true,
     },
+    // Without a logger, only this line on standard error remains. It also follows the more specific errors above.
+    { ...DATA_DIR_NOT_WRITABLE, pattern: /^Unable to access datadir, exiting/.source },
     {
       code: 'epoch-mismatch',
       pattern:

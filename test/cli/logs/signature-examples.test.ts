@@ -222,3 +222,25 @@ for (const name of readdirSync(REPORTS)) {
     assert.doesNotMatch(takeFirstScreen(out), new RegExp(expected.not, 'i'));
   });
 }
+
+test('a RabbitMQ node that starts alone has a fault only if it rejects its peers', () => {
+  const alone =
+    'Starting RabbitMQ 3.10.8\nStarting as a blank standalone node...\nServer startup complete';
+  const reject = (node: string) =>
+    `** Connection attempt from node '${node}' rejected. Invalid challenge reply. **`;
+  const findCode = (...lines: string[]) =>
+    findMatch(getRules('rabbitmq'), [alone, ...lines].join('\n'))?.signature.code;
+  assert.equal(findCode(reject('rabbit@b')), 'cookie-mismatch');
+  assert.equal(findCode(), undefined);
+  assert.equal(findCode(reject('rabbitmqcli-7-rabbit@a')), undefined);
+  assert.equal(findCode(reject('rabbit@b'), "rabbit on node 'rabbit@b' up"), undefined);
+  assert.equal(
+    findCode('Starting RabbitMQ 3.10.8', 'Server startup complete', reject('rabbit@b')),
+    undefined,
+  );
+});
+
+test('ZooKeeper without a logger is explained by the line with which it exits', () => {
+  const match = findMatch(getRules('zookeeper'), 'Invalid config, exiting abnormally');
+  assert.equal(match?.signature.code, 'invalid-configuration');
+});

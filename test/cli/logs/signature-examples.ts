@@ -250,6 +250,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
       'initial-cluster-mismatch',
       'added member 91aa with peerURLs',
       'error validating peerURLs {ClusterID:1}: member count is unequal',
+      `2027-01-06 05:36:53.006737 C | etcdmain: couldn't find local name "db-3" in the initial cluster configuration`,
     ],
     [
       'removed-member-connects',

@@ -152,9 +152,11 @@ function upgradeLog(log: LogResult, { logs }: Profile): LogResult {
   const { lines } = log.match;
   const saved = upgradeSignature(log.match.signature);
   if (!saved.symptom) {
+    // A later release can append alternatives to a pattern.
     const current = logs?.signatures.find(
       ({ code, pattern, title }) =>
-        code === saved.code && (pattern === saved.pattern || title === saved.title),
+        code === saved.code &&
+        (`${pattern}|`.startsWith(`${saved.pattern}|`) || title === saved.title),
     );
     return { ...log, match: { lines, signature: current ?? saved } };
   }
