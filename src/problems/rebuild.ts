@@ -27,7 +27,7 @@ export interface Rebuild {
 /** The only step of a repair that cannot start until another repair has restored the quorum. */
 export const RESTORE_QUORUM_FIRST = createStep(
   'restore-quorum',
-  'This repair needs a quorum. First bring back the other members with their volumes, and then run diagnose again.',
+  'This repair needs a quorum. First bring back the other members with their volumes, and then run diagnose again. If that is impossible, back up every volume, and follow the recovery guide of the system (quorum-probe explain systems).',
   { requires: ['no-quorum'] },
 );
 

@@ -41,7 +41,7 @@ export function selectSteps(steps: Steps, state: RepairState): Step[] {
     return withholdChanges(steps, state.confirmation, state.code);
   const branch = chooseBranch(steps, state);
   const possible = selectBranch(selectByCopies(steps, state, branch), branch);
-  if (possible.length === 0) return [NO_STEP_APPLIES];
+  if (possible.length === 0 && steps.length > 0) return [NO_STEP_APPLIES];
   const complete = addMissingRestart(protectEphemeralData(possible, state));
   const guarded = guardTemplateChange(namePodsToRestart(complete, state), state);
   return mergeNotes(guarded).map((step) => fillInNames(step, state));

@@ -216,6 +216,11 @@ const DRILLS = 'test/cluster/drills/data-incidents.ts';
 
 const TESTED_STEPS: readonly TestedStep[] = [
   {
+    step: /^etcdctl member remove/,
+    printedIn: ['src/cli/profiles/etcd-members.ts'],
+    runBy: { 'test/lab/scenarios/etcd-members.long.test.ts': 'listUnstartedVoterSteps(' },
+  },
+  {
     step: /^move version-2/i,
     printedIn: ['src/profiles/zookeeper.ts', 'runbook: data-diverged', 'runbook: ran-standalone'],
     runBy: {

@@ -71,6 +71,8 @@ const CHECKS = {
 const CHANGES = {
   'scaled-below-voters':
     'Scale the StatefulSet back to `SIZE` replicas before any rollout. If the ensemble should shrink, then remove one voter at a time.',
+  'voter-never-started':
+    'While there is a quorum, remove that voter with the command that `diagnose` prints. Without a quorum, add it to the configured members, and scale the StatefulSet so that its pod starts.',
   'scaled-beyond-voters':
     'Scale the StatefulSet back to `SIZE` replicas, and edit no file of the added pods. If the ensemble should grow, then add one voter at a time.',
   'peer-ports-changed':

@@ -17,6 +17,7 @@ const CAUSE_CODES: readonly ProblemDefinition[] = [
       'Compare the member lists in the configuration files of the running pods. Do not scale the StatefulSet or roll a list out meanwhile.',
   },
   { code: 'scaled-below-voters', severity: 'warning', role: 'cause' },
+  { code: 'voter-never-started', severity: 'warning', role: 'cause' },
   { code: 'scaled-beyond-voters', severity: 'critical', role: 'cause' },
   { code: 'peer-ports-changed', severity: 'warning', role: 'cause', traits: ['rejoin-risk'] },
   { code: 'peer-ports-swapped', severity: 'critical', role: 'cause' },

@@ -116,7 +116,7 @@ function postponeRepair(
     .filter(({ problem }) => shareMember(problem, cause))
     .map(({ problem }) => problem.code);
   if (codes.length === 0 || !advisesChangingData(cause, profile)) return cause;
-  const check = `Rule out ${joinWithAnd([...new Set(codes)])} before you write or move any data, because a repair would hide a mistake in that change.`;
+  const check = `Rule out ${joinWithAnd([...new Set(codes)])} before you write or move any data, because a repair would hide a mistake in that change. To do so, check that it has not given the server other files, another identity or other members.`;
   // The remedy for a split brain starts by stopping the clients, which cannot wait.
   const position = hasTrait(cause.code, 'discards-writes') ? 1 : 0;
   return { ...cause, steps: cause.steps.toSpliced(position, 0, createStep('check', check)) };

@@ -8,7 +8,9 @@ import {
   mergeNotes,
   type Step,
 } from '../../../problems/steps.ts';
-import { hasTrait } from '../../problems/causes.ts';
+import { findAwaited } from '../../../problems/waiting.ts';
+import { joinWithAnd } from '../../../util/pure/lists.ts';
+import { hasRole, hasTrait } from '../../problems/causes.ts';
 import type { ChangeHistory } from '../collect/change-history.ts';
 import { lacksVolume } from './causes/event-causes.ts';
 import { isQuotedError } from './causes/log-causes.ts';
@@ -38,7 +40,36 @@ export function planRepair(
   const fit = (cause: DiagnosedProblem) => fitRemedy(cause, context, cluster);
   if (health === 'healthy') return ranked.map(fit);
   const causes = history ? addChanges(ranked, context, { history, members, cluster }) : ranked;
-  return buildPlan(causes.map(fit), context);
+  const plan = buildPlan(putAwaitedFirst(causes.map(fit), context), context);
+  return plan;
+}
+
+/** A cause that waits for a member ranks below that member's own cause. Its protection of the data stays first. */
+function putAwaitedFirst(
+  causes: readonly DiagnosedProblem[],
+  context: AnalysisContext,
+): readonly DiagnosedProblem[] {
+  const [first, ...others] = causes;
+  if (first === undefined || classifyEvidence(first, context) === 'data-risk') return causes;
+  const named = others.filter(
+    (one) => one.severity === 'critical' && !one.follows && !hasRole(one.code, 'state', 'symptom'),
+  );
+  const awaited = findAwaited([first, ...named]);
+  if (awaited === undefined) return causes;
+  const protection = first.steps.filter((step) =>
+    hasAction([step], 'back-up', 'return-members', 'restore-quorum'),
+  );
+  const next = createStep('note', `The next steps bring back ${joinWithAnd(awaited.members)}.`);
+  // A change stays behind the cause that it has led to, because the two form one plan.
+  const changes = named.filter(
+    (one) => one !== awaited && isChange(one) && shareMember(one, awaited),
+  );
+  return [
+    { ...awaited, steps: mergeNotes([...protection, next, ...awaited.steps]) },
+    ...changes,
+    first,
+    ...others.filter((one) => one !== awaited && !changes.includes(one)),
+  ];
 }
 
 /** Any repair that reconnects or restarts a member can discard the writes of one side, so the backup comes first. */

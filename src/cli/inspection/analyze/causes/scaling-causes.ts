@@ -5,6 +5,7 @@ import { createStep, type Step } from '../../../../problems/steps.ts';
 import { joinWithAnd } from '../../../../util/pure/lists.ts';
 import { formatNamespaceFlag, quoteShellArgument } from '../../../../util/pure/shell.ts';
 import { listCauseSteps } from '../../../problems/cause-remedies.ts';
+import { listUnstartedVoterSteps } from '../../../profiles/etcd-members.ts';
 import type { CollectedPod } from '../../collect/collection.ts';
 import { formatVoters, includesMember } from '../../collect/member-lists.ts';
 import { hasExitedWithError } from '../containers.ts';
@@ -12,6 +13,7 @@ import {
   type AnalysisContext,
   createDiagnosedProblem,
   type EvaluatedMember,
+  findServerContainerState,
   isInQuorum,
   isLeader,
 } from '../evaluate-member.ts';
@@ -45,6 +47,22 @@ export function findScaledDownVoters(context: AnalysisContext): DiagnosedProblem
   const [first] = removed;
   if (first === undefined) return [];
   const replicas = remaining.length;
+  const evidence = [...new Set(lists.map((list) => `voters: ${formatVoters(list)}`))];
+  const unstarted = removed.length === 1 ? adviseUnstartedVoter(first, remaining, context) : null;
+  if (unstarted !== null)
+    return [
+      createDiagnosedProblem({
+        code: 'voter-never-started',
+        severity: hasQuorum ? 'warning' : 'critical',
+        certainty: 'suspected',
+        members: removed,
+        headline: `${first} is a voter, but it has no pod and seems never to have started`,
+        summary: `The voter list includes ${first}, but neither the ${replicas} replicas nor the configured members do. It counts as a failed voter.`,
+        cause: 'The member was registered, and the expansion was not completed.',
+        steps: unstarted,
+        evidence,
+      }),
+    ];
   return [
     createDiagnosedProblem({
       code: 'scaled-below-voters',
@@ -57,9 +75,29 @@ export function findScaledDownVoters(context: AnalysisContext): DiagnosedProblem
       cause:
         "kubectl scale does not change the servers' voter list. Pods whose readiness comes from quorum-probe may also stay ready without a quorum, because the sidecar expects the missing pods to return.",
       steps: adviseScalingUp(first, replicas, removed.length, context),
-      evidence: [...new Set(lists.map((list) => `voters: ${formatVoters(list)}`))],
+      evidence,
     }),
   ];
+}
+
+/** Returns null unless the configuration lacks the voter. A scale-up alone would then start a pod that exits. */
+function adviseUnstartedVoter(
+  name: string,
+  remaining: readonly EvaluatedMember[],
+  context: AnalysisContext,
+): Step[] | null {
+  const configured = remaining.flatMap(({ configuredMembers }) =>
+    (configuredMembers ?? []).flatMap(({ hosts }) => hosts.map(getFirstDnsLabel)),
+  );
+  const pod = remaining.find(isLeader) ?? remaining.find(isInQuorum) ?? remaining[0];
+  const hasPod = context.members.some((one) => one.name === name && one.phase !== 'Absent');
+  if (!pod || hasPod || !configured.includes(pod.name) || configured.includes(name)) return null;
+  const container = findServerContainerState(pod)?.name;
+  const exec = `kubectl exec ${quoteShellArgument(pod.name)}${formatNamespaceFlag(context.namespace)}${container ? ` -c ${quoteShellArgument(container)}` : ''} --`;
+  const replicas = remaining.length + 1;
+  const scale = createStep('restart', `Then scale the StatefulSet to ${replicas} replicas.`);
+  const scaling = addScalingCommand([scale], name, replicas, context);
+  return listUnstartedVoterSteps(context.profile.name, { name, exec, scaling });
 }
 
 /** Reports the last pods of a StatefulSet if no member list includes them and their servers exit. */
@@ -130,9 +168,22 @@ function adviseScaling(
   code: 'scaled-below-voters' | 'scaled-beyond-voters',
   pod: string,
   replicas: number,
+  context: AnalysisContext,
+): Step[] {
+  return addScalingCommand(
+    listCauseSteps(code, { SIZE: String(replicas) }),
+    pod,
+    replicas,
+    context,
+  );
+}
+
+function addScalingCommand(
+  steps: readonly Step[],
+  pod: string,
+  replicas: number,
   { namespace, owner }: AnalysisContext,
 ): Step[] {
-  const steps = listCauseSteps(code, { SIZE: String(replicas) });
   const guide = createStep('note', `See ${RESIZE_GUIDE}.`);
   if (owner?.kind === 'operator')
     return [

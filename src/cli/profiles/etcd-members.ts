@@ -1,0 +1,35 @@
+import { createStep, type Step } from '../../problems/steps.ts';
+import { quoteShellArgument } from '../../util/pure/shell.ts';
+
+interface UnstartedVoter {
+  /** The name of the pod that the voter would have. */
+  readonly name: string;
+  /** The start of a command that runs a program in the container of a working member. */
+  readonly exec: string;
+  /** The steps that add the voter's pod to the StatefulSet. */
+  readonly scaling: readonly Step[];
+}
+
+/** Returns the steps for a voter that was registered but never started, or null if the system has no such voters. */
+export function listUnstartedVoterSteps(
+  profile: string,
+  { name, exec, scaling }: UnstartedVoter,
+): Step[] | null {
+  if (profile !== 'etcd') return null;
+  // A member that has run is listed as started. The command then gets no ID, and removes nothing.
+  const entry = quoteShellArgument(`, unstarted, .*//${name}[.:]`);
+  const id = `"$(${exec} etcdctl member list | grep ${entry} | cut -d, -f1)"`;
+  return [
+    createStep(
+      'configure',
+      `Unless you still want to add ${name}, remove it from the voters. Give etcdctl your usual options for TLS and the login. The command fails if that member has ever started, and deploy/OPERATIONS.md#removing-a-voter then applies.`,
+      { commands: [`${exec} etcdctl member remove ${id}`], requires: ['quorum'] },
+    ),
+    createStep(
+      'change-template',
+      `No voter can be removed without a quorum, so let ${name} join. Add it to the initial cluster with the peer URL that it was registered with, and set the initial cluster state to existing.`,
+      { requires: ['no-quorum'] },
+    ),
+    ...scaling.map((step): Step => ({ ...step, requires: ['no-quorum'] })),
+  ];
+}
