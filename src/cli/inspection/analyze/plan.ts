@@ -19,6 +19,7 @@ import { classifyMembers } from './change-members.ts';
 import { addChanges, isChange } from './change-ranking.ts';
 import { type AnalysisContext, findLoggedSignature } from './evaluate-member.ts';
 import { assessClusterState, fitRemedy } from './fit-remedies.ts';
+import { protectLastCopies } from './last-copy.ts';
 import {
   classifyEvidence,
   deferRemedy,
@@ -41,7 +42,7 @@ export function planRepair(
   if (health === 'healthy') return ranked.map(fit);
   const causes = history ? addChanges(ranked, context, { history, members, cluster }) : ranked;
   const plan = buildPlan(putAwaitedFirst(causes.map(fit), context), context);
-  return plan;
+  return protectLastCopies(plan, context, history?.claims);
 }
 
 /** A cause that waits for a member ranks below that member's own cause. Its protection of the data stays first. */

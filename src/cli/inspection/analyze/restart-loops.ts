@@ -10,7 +10,7 @@ import { type EvaluatedMember, isInQuorum, type ParsedMemberData } from './evalu
 const STABLE_RUN_MS = 600_000;
 /** With more than two restarts, runs up to this length count too, because a memory leak takes its time. */
 const MAX_REPEATED_RUN_MS = 1_800_000;
-const MAX_BACK_OFF_MS = 300_000;
+export const MAX_BACK_OFF_MS = 300_000;
 
 /** A server that has outlived its previous run by this factor has left the loop, for example after a repair. */
 const RECOVERY_FACTOR = 3;

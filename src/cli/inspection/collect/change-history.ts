@@ -50,5 +50,7 @@ export const changeHistorySchema = z.strictObject({
   comparisons: list({ from: text, to: text, fields: lines }),
   /** The ConfigMaps that were written after the installation, and the pods that use them. */
   configMaps: list({ name: text, ageMs: z.number(), owner: owner.nullable(), pods: lines }),
+  /** The volume claims by the pods that use them, or that would use them if they existed. */
+  claims: list({ pod: text, ageMs: z.number() }).optional(),
 });
 export type ChangeHistory = Immutable<z.infer<typeof changeHistorySchema>>;

@@ -1,6 +1,8 @@
-/** Collects how the pods' revisions differ, and when their ConfigMaps were written. */
+/** Collects how the pods' revisions differ, and when their ConfigMaps and volume claims were written. */
 
+import * as z from 'zod';
 import { sanitizeLine } from '../../../util/terminal.ts';
+import { listClaimNames } from '../../kubernetes/claims.ts';
 import { isManagedByFlux } from '../../kubernetes/field-manager.ts';
 import { getObjects, type Kubectl } from '../../kubernetes/kubectl.ts';
 import {
@@ -40,9 +42,10 @@ export async function fetchChangeHistory(
   reportGap: GapReporter,
 ): Promise<ChangeHistory> {
   const { set, pods } = located;
-  const [revisions, configMaps] = await Promise.all([
+  const [revisions, configMaps, claims] = await Promise.all([
     fetchRevisions(kubectl, set, reportGap),
     fetchRewrittenConfigMaps(kubectl, located, reportGap),
+    fetchClaimAges(kubectl, located, at),
   ]);
   return {
     set: set && {
@@ -88,6 +91,7 @@ export async function fetchChangeHistory(
         .map(({ metadata }) => metadata.name);
       return ageMs === null ? [] : { name, ageMs, owner: findOwner(map), pods: users };
     }),
+    claims,
   };
 }
 
@@ -139,6 +143,39 @@ async function fetchRevisions(
       ),
     )
     .toSorted((a, b) => b.revision - a.revision)
+    .slice(0, MAX_HISTORY_ITEMS);
+}
+
+const claimSchema = z.object({
+  metadata: z.object({ name: z.string(), creationTimestamp: z.string() }),
+});
+
+/** The check for claims that are being deleted reports it if the claims cannot be read. */
+async function fetchClaimAges(
+  kubectl: Kubectl,
+  { pods }: EnsembleKubernetesObjects,
+  at: string,
+): Promise<NonNullable<ChangeHistory['claims']>> {
+  // The claims of a StatefulSet differ only in their ordinals, which also finds those of missing pods.
+  const removeOrdinal = (name: string) => name.replace(/-\d+$/, '');
+  const podPrefixByClaimPrefix = new Map(
+    pods.flatMap((pod) =>
+      listClaimNames(pod)
+        .filter((claim) => claim.endsWith(`-${pod.metadata.name}`))
+        .map((claim) => [removeOrdinal(claim), removeOrdinal(pod.metadata.name)] as const),
+    ),
+  );
+  if (podPrefixByClaimPrefix.size === 0) return [];
+  const { objects } = await getObjects(kubectl, ['persistentvolumeclaims'], (claims) =>
+    claims.flatMap((claim) => claimSchema.safeParse(claim).data?.metadata ?? []),
+  );
+  return objects
+    .flatMap(({ name, creationTimestamp }) => {
+      const prefix = podPrefixByClaimPrefix.get(removeOrdinal(name));
+      const ageMs = getAgeMs(at, creationTimestamp);
+      const pod = sanitizeLine(`${prefix}${name.slice(removeOrdinal(name).length)}`);
+      return prefix === undefined || ageMs === null ? [] : { pod, ageMs };
+    })
     .slice(0, MAX_HISTORY_ITEMS);
 }
 

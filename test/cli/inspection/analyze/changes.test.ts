@@ -303,6 +303,28 @@ test('a pod that was edited in place is compared with the others', async () => {
   assert.deepEqual([change?.code, change?.commands], ['pod-spec-differs', [DELETE]]);
 });
 
+test('a stopped member is backed up first if another one has a new claim', async () => {
+  const findFirstStep = async (name: string) => {
+    const persistentvolumeclaims = [0, 1, 2]
+      .map((ordinal) => `data-zookeeper-${ordinal}`)
+      .concat('data-other-zookeeper-1')
+      .map((claim) => ({
+        kind: 'PersistentVolumeClaim',
+        metadata: {
+          name: claim,
+          creationTimestamp: formatPastTime(claim === name ? 30 : DAY_SECONDS),
+        },
+      }));
+    const { causes } = await diagnoseAsJson(
+      withObjects(createCluster(), { persistentvolumeclaims }),
+    );
+    return causes[0]?.steps[0];
+  };
+  const backup = await findFirstStep('data-zookeeper-1');
+  assert.deepEqual([backup?.action, backup?.pods], ['back-up', ['zookeeper-0']]);
+  assert.notEqual((await findFirstStep('data-other-zookeeper-1'))?.action, 'back-up');
+});
+
 test('a healthy diagnosis requests no history', async () => {
   const { health, calls } = await diagnoseAsJson(createCluster({ failing: [] }));
   assert.equal(health, 'healthy');

@@ -125,6 +125,11 @@ export const VOLUME_ACTIONS: readonly Action[] = [
     },
   },
   // The client keeps writing although the step says to stop it, which can only lose more writes.
+  {
+    name: 'back-up-stopped-members',
+    says: matchSentence(/^Back up the volume of PODS before you repair anything\./),
+    run: backUp,
+  },
   { name: 'back-up-lone-writer', says: /back up this server's data/, run: backUp },
   {
     name: 'back-up-all-volumes',
