@@ -130,6 +130,8 @@ export interface EvaluationSettings {
    * configured. A denied request is then only a note, because the user has not asked for it.
    */
   readonly isStatusOptional?: boolean;
+  /** True if the caller sees all members, and therefore decides by itself whether a shard may be lost. */
+  readonly isJudgedWithPeers?: boolean;
   /** True if `ensemble` comes from the server's own configuration file. */
   readonly hasMembersFile?: boolean;
   /** Says why the members file cannot be used yet. Nothing is evaluated until it can. */

@@ -19,6 +19,7 @@ export function mayHaveLostShard(
   const { settings, observation, quorumStatus, quorumPeers, size } = evaluation;
   return (
     holdsShards(settings.profile.quorum) &&
+    !settings.isJudgedWithPeers &&
     quorumStatus.inQuorum.kind === 'in' &&
     !isReadable(getFreshServerStatus(observation)?.status) &&
     1 + countConnectedPeers(quorumPeers.members) < (size ?? 0) + countObservers(settings.ensemble)

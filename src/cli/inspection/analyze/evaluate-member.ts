@@ -116,6 +116,7 @@ export function evaluateMemberQuorumState(
     podName: member.name,
     ensemble: member.ensemble,
     hasQuorumTls: member.details.hasQuorumTls,
+    isJudgedWithPeers: true,
   };
   let state = STATE_BEFORE_FIRST_SCAN;
   let report: Report | null = null;
