@@ -48,7 +48,7 @@ test('queries Envoy unless --ask is set, even if the input shows no mesh', () =>
       getAskValue('--hold'),
       getAskValue('--gate', '--ask=peers'),
     ],
-    ['envoy', 'server,peers,envoy', 'peers,envoy', 'peers'],
+    [undefined, 'server,peers,envoy', 'server,peers,envoy', 'peers'],
   );
 });
 

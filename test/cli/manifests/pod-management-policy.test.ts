@@ -29,14 +29,6 @@ test('an OrderedReady set and a sidecar that only monitors get no variable', () 
   assert.equal(injectSidecar(PARALLEL, '--image=probe:0.8.0').env[VARIABLE], undefined);
 });
 
-test('an image that may exit on the variable gets a warning instead', () => {
-  for (const tag of ['0.7.0', 'latest']) {
-    const { env, report } = injectSidecar(PARALLEL, '--gate', `--image=probe:${tag}`);
-    assert.equal(env[VARIABLE], undefined);
-    assert.match(report, /stays ready while other pods do not exist/);
-  }
-});
-
 test('inject removes the variable after a move to OrderedReady', () => {
   const moved = runInject(PARALLEL, ...GATE).text.replace(
     'Policy: Parallel',

@@ -33,7 +33,8 @@ test('inject carries over that the leader serves no clients', () => {
 });
 
 test('inject warns about weights that the sidecar would not read', () => {
-  assert.match(inject('zookeeper', WEIGHTED), /groups or weights/);
+  assert.doesNotMatch(inject('zookeeper', WEIGHTED), /groups or weights/);
+  assert.match(inject('zookeeper', WEIGHTED, '--ask=none'), /groups or weights/);
   assert.doesNotMatch(inject('zookeeper', WEIGHTED, '--gate'), /groups or weights/);
 });
 
@@ -59,9 +60,9 @@ for (const [profile, args, isProtected] of [
       inject(profile, args, `--profile=${profile}`, ...options).includes(
         "to read the server's status",
       );
-    assert.equal(warns('--ask=server'), isProtected);
+    assert.equal(warns(), isProtected);
     assert.equal(warns('--server-client-secret=login'), false);
-    assert.equal(warns(), false);
+    assert.equal(warns('--ask=none'), false);
   });
 }
 
@@ -86,7 +87,8 @@ test('inject counts a server with several addresses as one member', () => {
 });
 
 test('inject warns about further addresses that the sidecar would not read', () => {
-  assert.match(inject('zookeeper', MULTI_ADDRESS), /several addresses/);
+  assert.doesNotMatch(inject('zookeeper', MULTI_ADDRESS), /several addresses/);
+  assert.match(inject('zookeeper', MULTI_ADDRESS, '--ask=none'), /several addresses/);
   assert.doesNotMatch(inject('zookeeper', MULTI_ADDRESS, '--gate'), /several addresses/);
 });
 
