@@ -142,13 +142,16 @@ for (const { release, text } of listDistinct(/^profiles\/etcd\.yaml$/)) {
   });
 }
 
-/** Returns the sources of a stored sidecar without and with the list `server` in `envFrom`. */
+/**
+ * Returns the sources of a stored sidecar without and with the list `server` in `envFrom`. A manifest that
+ * sets no list follows the default, and every list keeps its meaning.
+ */
 function getStoredSources(release: string, manifest: string): [string, string] {
   if (manifest === 'gate') return ['peers,envoy', 'peers,envoy'];
-  if (release === 'e45587d') return ['', 'server'];
+  if (release === 'e45587d') return ['server,envoy', 'server'];
   // These releases set QUORUM_PROBE_ASK, which overrides envFrom.
   if (/^(?:6d21a2e7|0\.[1-4]\.0)$/.test(release)) return ['envoy', 'envoy'];
-  return ['envoy', 'server,envoy'];
+  return ['server,envoy', 'server,envoy'];
 }
 
 /** The values of the variables that the kubelet takes from the pod's fields. */
