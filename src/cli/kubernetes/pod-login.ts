@@ -1,6 +1,7 @@
 /** Finds the login that a pod's server already has. The result names keys and contains no password. */
 
 import { formatLoginKeys, type LoginKey } from '../../model/login-key.ts';
+import { DEFAULT_USERS } from '../../profiles/default-users.ts';
 import { PROFILES } from '../../profiles/index.ts';
 import { isContainerRunningSystem } from '../profiles/containers.ts';
 import type { ServerConfigSetting } from '../profiles/from-settings.ts';
@@ -88,7 +89,7 @@ export function deriveServerAccess(
   };
   const [withTls] = listServersWith('TLS settings');
   const withPassword = listServersWith('credentials');
-  const user = withPassword[0] && findUser(withPassword[0]);
+  const user = withPassword[0] && findUser(profile, withPassword[0]);
   const isNamed = (part: LoginPart['file']) => named.some(({ file }) => file === part);
   const parts = [
     ...(user?.parts ?? []),
@@ -140,10 +141,13 @@ function listSettings({ settings }: Server, key: RegExp | undefined): ServerConf
   return settings.filter((setting) => key?.test(setting.key) && setting.value !== '');
 }
 
-function findUser(server: Server): { name: string | undefined; parts: LoginPart[] } {
+function findUser(
+  profile: string,
+  server: Server,
+): { name: string | undefined; parts: LoginPart[] } {
   const settings = listSettings(server, server.known.username);
   const [first] = settings;
-  const name = first?.value ?? server.known.defaultUsername;
+  const name = first?.value ?? DEFAULT_USERS[profile];
   if (name !== undefined && /^[\w.@-]+$/.test(name)) return { name, parts: [] };
   if (server.known.passwords === undefined)
     return {

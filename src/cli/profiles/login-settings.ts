@@ -6,7 +6,6 @@ export interface LoginSettings {
   /** The settings with the password, by precedence. A key that ends in `.file` or `.path` names a file. */
   readonly passwords?: readonly RegExp[];
   readonly username?: RegExp;
-  readonly defaultUsername?: string;
   readonly ca?: RegExp;
   readonly certificate?: RegExp;
   readonly privateKey?: RegExp;
@@ -33,7 +32,6 @@ const REDIS: LoginSettings = {
     /^rediscli\.auth$/,
     /^auth$/,
   ],
-  defaultUsername: 'default',
   ca: /(?:^|\.)tls\.ca\.(?:cert\.)?file$/,
   certificate: /(?:^|\.)tls\.cert\.file$/,
   privateKey: /(?:^|\.)tls\.key\.file$/,
@@ -48,14 +46,12 @@ export const LOGIN_SETTINGS: Readonly<Record<string, LoginSettings>> = {
   cassandra: {
     passwords: [/^cassandra\.password(?:\.file)?$/],
     username: /^cassandra\.user(?:name)?(?:\.file)?$/,
-    defaultUsername: 'cassandra',
     // An init container of Bitnami's chart converts these files to a keystore.
     pemFolders: [{ path: '/certs', evidence: /\/certs\/ca\.crt/ }],
     clientAuth: { key: /client\.encryption\.options\.require\.client\.auth$/, isDefault: false },
   },
   etcd: {
     passwords: [/^etcd\.root\.password(?:\.file)?$/],
-    defaultUsername: 'root',
     ca: /^etcdctl\.cacert$/,
     certificate: /^(?:etcd\.|client\.transport\.security\.)?cert\.file$/,
     privateKey: /(?:^|\.)key\.file$/,
@@ -66,7 +62,6 @@ export const LOGIN_SETTINGS: Readonly<Record<string, LoginSettings>> = {
     // Elastic's operator provides a user with only the monitor privilege for its readiness probe.
     passwords: [/^probe\.password\.path$/, /^elastic(?:search)?\.password(?:\.file)?$/],
     username: /^probe\.username$/,
-    defaultUsername: 'elastic',
     ca: /^xpack\.security\.http\.ssl\.certificate\.authorities$/,
     certificate: /^xpack\.security\.http\.ssl\.certificate$/,
     privateKey: /\.ssl\.key$/,
@@ -84,7 +79,6 @@ export const LOGIN_SETTINGS: Readonly<Record<string, LoginSettings>> = {
   },
   opensearch: {
     passwords: [/^opensearch\.(?:initial\.admin\.)?password(?:\.file)?$/],
-    defaultUsername: 'admin',
     ca: /^plugins\.security\.ssl\.http\.pemtrustedcas\.filepath$/,
     certificate: /^plugins\.security\.ssl\.http\.pemcert\.filepath$/,
     privateKey: /\.pemkey\.filepath$/,
