@@ -1,4 +1,4 @@
-import { type Document, isMap, Lexer } from 'yaml';
+import { type Document, isMap, Lexer, Parser } from 'yaml';
 import * as z from 'zod';
 import { describeCopyPasteError } from '../../config/config-file.ts';
 import { UsageError } from '../../config/usage-error.ts';
@@ -47,12 +47,13 @@ export function parseManifests(
 ): readonly ManifestDocument[] {
   checkInputSize(text, source, heapBytes);
   return splitDocuments(text).map(({ text: documentText, line }) => {
-    const parsed = parseValue(documentText, line, text, source);
-    if (isNestedTooDeeply(parsed, 0, new Map())) {
-      throw new UsageError(
+    const createDepthError = () =>
+      new UsageError(
         `${source}: the document at line ${line} contains itself through a YAML alias, or has more than ${MAX_NESTING_DEPTH} levels of nesting; remove the alias or flatten the document`,
       );
-    }
+    if (isTextNestedTooDeeply(documentText)) throw createDepthError();
+    const parsed = parseValue(documentText, line, text, source);
+    if (isNestedTooDeeply(parsed, 0, new Map())) throw createDepthError();
     const objects = flattenLists(parsed, []);
     return {
       text: documentText,
@@ -154,6 +155,17 @@ function parseValue(documentText: string, line: number, stream: string, source: 
 
 /** The limit is far above the depth of real manifests, including CustomResourceDefinitions. */
 const MAX_NESTING_DEPTH = 200;
+
+/** Stops at the limit, because building the values of a deeper document can overflow the call stack. */
+function isTextNestedTooDeeply(text: string): boolean {
+  const parser = new Parser();
+  for (const token of new Lexer().lex(text)) {
+    Array.from(parser.next(token));
+    // Besides the open collections, the stack holds the document and the current scalar.
+    if (parser.stack.length > MAX_NESTING_DEPTH + 2) return true;
+  }
+  return false;
+}
 
 /**
  * Returns true if a value is nested too deeply for recursive code, which includes every value that

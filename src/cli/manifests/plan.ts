@@ -224,6 +224,7 @@ export function planInjection(
     service: serviceName || null,
     replicas: Math.max(replicas ?? 1, 1),
     firstOrdinal: ordinals?.start ?? 0,
+    firstPod: `${set.metadata.name}-${ordinals?.start ?? 0}`,
     // An early release of inject set Parallel itself, and this run reverts that change.
     isParallel:
       hasParallelPodManagement(set) &&

@@ -15,16 +15,20 @@ import {
   type SidecarPlan,
 } from './sidecar.ts';
 
-/** Stands in for the pod, whose name and namespace are not known until it runs. */
-const EXAMPLE_HOST = {
-  hostname: 'pod-0',
-  hostsFile: () =>
-    '# Kubernetes-managed hosts file.\n192.0.2.1 pod-0.service.namespace.svc.cluster.local pod-0',
-};
+/** Stands in for the pod, whose namespace and address are not known until it runs. */
+function createExampleHost(hostname: string) {
+  return {
+    hostname,
+    hostsFile: () =>
+      `# Kubernetes-managed hosts file.\n192.0.2.1 ${hostname}.service.namespace.svc.cluster.local ${hostname}`,
+  };
+}
 
 /** Throws a UsageError if the sidecar would exit at its start, which would keep its pod unready. */
 export function assertSidecarCanStart(plan: SidecarPlan): void {
-  if (!plan.settings?.size) return;
+  // An operator chooses the names of its pods, so only the name of an observer can show them.
+  const [observer = 'pod-0'] = plan.overrides.QUORUM_PROBE_OBSERVERS?.match(/[^,.\s]+/) ?? [];
+  const host = createExampleHost(plan.firstPod ?? observer);
   const settings = [...readEnvironment(buildVariables(plan))].map(
     ([name, { text, source, where }]): [string, RawSetting] => [
       name,
@@ -32,14 +36,14 @@ export function assertSidecarCanStart(plan: SidecarPlan): void {
         source,
         text: text
           .replaceAll('$(POD_NAMESPACE)', 'namespace')
-          .replaceAll('$(QUORUM_PROBE_POD_NAME)', EXAMPLE_HOST.hostname),
+          .replaceAll('$(QUORUM_PROBE_POD_NAME)', host.hostname),
         where: plan.settings?.has(name) ? `--set ${name}` : where,
       },
     ],
   );
   const { listen } = resolveServeCommandSettings(
     new Map(settings),
-    EXAMPLE_HOST,
+    host,
     getBuiltInProfile(plan.profile),
   );
   if (listen.port !== SIDECAR_HTTP_PORT) {

@@ -76,6 +76,8 @@ export interface SidecarOptions {
  * ports.
  */
 export interface MembershipConfig {
+  /** The name of the first pod, if the input shows it. */
+  readonly firstPod?: string;
   /**
    * The name of the headless Service, or `null` if the sidecar should read the name from
    * `/etc/hosts`.

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { Lexer } from 'yaml';
-import { checkInputSize } from '../../../src/cli/manifests/documents.ts';
+import { checkInputSize, parseManifests } from '../../../src/cli/manifests/documents.ts';
 import { inject } from '../../../src/commands/inject/inject.ts';
 import { UsageError } from '../../../src/config/usage-error.ts';
 import { HEAP_LIMIT_MIB } from '../../support/image-flags.ts';
@@ -86,3 +86,21 @@ test('the size error names the first line of the oversized document', () => {
     { numRuns: 30 },
   );
 });
+
+const NESTED_FORMS: Readonly<Record<string, (depth: number) => string>> = {
+  JSON: (depth) => `${'{"a":'.repeat(depth)}1${'}'.repeat(depth)}`,
+  'unclosed brackets': (depth) => '['.repeat(depth),
+  'lists on one line': (depth) => `${'- '.repeat(depth)}a\n`,
+  'indented maps': (depth) =>
+    Array.from({ length: depth }, (_, level) => `${' '.repeat(level)}a:\n`).join(''),
+};
+
+for (const [name, format] of Object.entries(NESTED_FORMS)) {
+  test(`a document with deeply nested ${name} is refused before it is parsed`, () => {
+    const parseAtDepth = (depth: number) =>
+      parseManifests(format(depth), 'input', Number.POSITIVE_INFINITY);
+    for (const depth of [210, 1_500])
+      assert.throws(() => parseAtDepth(depth), /line 1 .* more than 200 levels/);
+    if (name !== 'unclosed brackets') assert.equal(parseAtDepth(200).length, 1);
+  });
+}

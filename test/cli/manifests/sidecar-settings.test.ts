@@ -37,6 +37,8 @@ for (const [args, error] of [
   ['--set=QUORUM_PROBE_LOG_LEVEL=debug', /did you mean log-level\?/],
   ['--profile=redis', /did you mean redis-cluster or redis-sentinel\?/],
   ['--set=json=true', /not an option of serve/],
+  ['--set=server-password=example', /would write the password into the manifest/],
+  ['--set=server-password=example --policy', /would write the password into the manifest/],
   ['--set=settle', /needs a value/],
   ['--set=server-uid=root', /--set server-uid: /],
   ['--set=scan-min-interval=20s', /exceeds --scan-max-interval/],
@@ -52,6 +54,13 @@ for (const [args, error] of [
     assert.throws(() => runInject(SET, ...args.split(' ')), error);
   });
 }
+
+test('inject refuses a derived setting that the sidecar would reject', () => {
+  const withReplicas = (count: number) => SET.replace('replicas: 3', `replicas: ${count}`);
+  for (const args of [[], ['--policy']])
+    assert.throws(() => runInject(withReplicas(1001), ...args), /QUORUM_PROBE_REPLICAS.*1000/);
+  assert.equal(injectSidecar(withReplicas(1000)).env['QUORUM_PROBE_REPLICAS'], '1000');
+});
 
 test("inject refuses a mount that would hide the sidecar's program", () => {
   const set = formatSet({ volumeMounts: [{ name: 'config', mountPath: '/app' }] });
