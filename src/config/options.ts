@@ -488,6 +488,9 @@ export const INJECT_OPTIONS = {
   onDelete: defineFlag('on-delete', {
     help: 'Set updateStrategy: OnDelete, so that Kubernetes replaces no pod by itself. Then use "quorum-probe rollout", which replaces the pods without losing the quorum. Also works with --remove.',
   }),
+  rollingUpdate: defineFlag('rolling-update', {
+    help: "Keep the manifest's update strategy, although Kubernetes then replaces changed pods without a quorum check. Use it for a new StatefulSet, and after rollout has replaced the pods. Also works with --remove.",
+  }),
   nativeSidecar: defineFlag('native-sidecar', {
     help: 'Add quorum-probe as a native sidecar container (Kubernetes 1.29 and newer).',
   }),

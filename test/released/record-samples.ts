@@ -54,7 +54,12 @@ const files: Record<string, string> = {
 for (const name of PROFILES.keys())
   files[`profiles/${name}.yaml`] = run('profiles', '--show', name);
 for (const [name, options] of Object.entries(INJECT_OPTIONS))
-  files[`manifests/${name}.yaml`] = run('inject', ORIGINAL, ...options);
+  files[`manifests/${name}.yaml`] = run(
+    'inject',
+    ORIGINAL,
+    ...options,
+    ...(options.join().includes('--on-delete') ? [] : ['--rolling-update']),
+  );
 
 const folder = mkdtempSync(join(tmpdir(), 'quorum-probe-samples-'));
 for (const [name, cluster] of Object.entries({

@@ -1,6 +1,6 @@
 # A Helm 4 plugin that runs `quorum-probe inject` on the rendered manifests:
 #   helm plugin install deploy/helm/post-renderer
-#   helm upgrade --install NAME CHART --post-renderer quorum-probe --post-renderer-args --image=IMAGE
+#   helm upgrade --install NAME CHART --post-renderer quorum-probe --post-renderer-args --image=IMAGE --post-renderer-args --on-delete
 # Helm 3 needs no plugin: --post-renderer quorum-probe --post-renderer-args inject --post-renderer-args --helm
 apiVersion: v1
 type: postrenderer/v1

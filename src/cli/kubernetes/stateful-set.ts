@@ -70,6 +70,16 @@ export function buildPodLabels(
   };
 }
 
+const claimTemplatesSchema = z
+  .array(z.object({ metadata: z.object({ name: z.string() }) }))
+  .catch([]);
+
+export function listClaimTemplateNames({ spec }: StatefulSetObject): string[] {
+  return claimTemplatesSchema
+    .parse(spec['volumeClaimTemplates'])
+    .map(({ metadata }) => metadata.name);
+}
+
 export function readOrdinal(podName: string): number {
   return Number(podName.split('-').at(-1));
 }

@@ -4,7 +4,6 @@ import type { ContainerObject } from '../kubernetes/objects.ts';
 import { summarizeContainer } from '../kubernetes/pods.ts';
 import { hasParallelPodManagement } from '../kubernetes/stateful-set.ts';
 import { isContainerRunningDataServer } from '../profiles/containers.ts';
-import { DETECTION_RULES } from '../profiles/detection-rules.ts';
 import {
   findTiebreakerSetting,
   readDeclaredVoters,
@@ -12,6 +11,7 @@ import {
 } from '../profiles/from-settings.ts';
 import { OPERATORS } from '../profiles/operators.ts';
 import { hasMajority, warnAboutDisruptionBudgets, warnAboutTooFewVoters } from './availability.ts';
+import { findDataContainerInTemplate, warnAboutEphemeralData } from './data-volumes.ts';
 import {
   explainMissingQuorumOfSet,
   listMissingConfigMaps,
@@ -62,6 +62,7 @@ export function listInjectionWarnings(
     ...adviseOnHeadlessService(set, plan.gate, manifests),
     plan.gate && warnAboutWaitingForPeers(set, manifests),
     warnAboutTooFewVoters(set, plan, manifests),
+    warnAboutEphemeralData(set, plan.profile, manifests),
     warnAboutTiebreaker(set, plan, manifests),
     ...(noQuorum === null ? warnAboutLivenessProbes(set, plan, manifests) : []),
     ...warnAboutDisruptionBudgets(set, plan, manifests),
@@ -197,20 +198,8 @@ function adviseOnNonVotingReplicas(plan: SidecarPlan): Advice {
 /** A sidecar queries only the servers in its own pod. One container can run both the voter and the data server. */
 function warnAboutSeparateDataServers(set: StatefulSet, plan: SidecarPlan): Advice {
   const profile = getBuiltInProfile(plan.profile);
-  const dataPorts = profile.ports
-    .filter(({ role }) => DETECTION_RULES.get(plan.profile)?.ports[role]?.neighbor)
-    .flatMap(({ ports }) => ports);
-  const voter = findServerInTemplate(set, plan.profile);
-  const hasDataServer = listAppContainers(set)
-    .map(summarizeContainer)
-    .some(
-      (one) =>
-        one.ports.some((port) => dataPorts.includes(port)) ||
-        (one.name !== voter?.name && isContainerRunningDataServer(plan.profile, one)),
-    );
   return (
-    dataPorts.length > 0 &&
-    !hasDataServer &&
+    findDataContainerInTemplate(set, plan.profile) === null &&
     `these pods seem to run ${profile.title} without a data server. The sidecar queries only the servers in its own pod, so it cannot see that a primary in another pod rejects writes, for example because its memory is full. Alert on the data servers' own metrics or on your clients' errors too`
   );
 }

@@ -4,9 +4,10 @@ import { applyObjectChanges } from './apply-changes.ts';
 import { type ManifestDocument, parseEditedDocument } from './documents.ts';
 import type { Manifests } from './grouped-manifests.ts';
 import type { InjectResult } from './messages.ts';
+import type { InjectSettings } from './options.ts';
 import { addPeerRules, removePeerRules } from './peer-rules.ts';
 import { type Removal, removeSidecars } from './remove.ts';
-import { adviseOnRestarts } from './restarts.ts';
+import { adviseOnRestarts, assertSafePodReplacement } from './restarts.ts';
 import { planServicePublication, planServiceRestoration } from './services.ts';
 import { PUBLISH_NOT_READY_PATH } from './sidecar.ts';
 import { type Addition, addSidecars } from './transform.ts';
@@ -20,11 +21,11 @@ import { revertServiceChanges } from './undo-changes.ts';
 export function editDocuments(
   documents: readonly ManifestDocument[],
   change: Addition | Removal,
-  isNamed: boolean,
+  { statefulSets, allowsRollingUpdate }: InjectSettings,
   manifests: Manifests,
 ): InjectResult {
   const gate = change.kind === 'add' && change.options.gate;
-  const includesUnused = change.kind === 'remove' && !isNamed;
+  const includesUnused = change.kind === 'remove' && statefulSets.length === 0;
   const restoration = planServiceRestoration(change.targets, includesUnused, manifests);
   const results = documents.map((document) => {
     const restored = document.services.filter(({ service }) => restoration.services.has(service));
@@ -51,6 +52,7 @@ export function editDocuments(
     return { document, text: changes.length === 0 ? text : applyObjectChanges(text, changes) };
   });
   const opened = addPeerRules(drafts, change.kind === 'add' ? edited : [], manifests);
+  assertSafePodReplacement(edited, allowsRollingUpdate, manifests);
   // If the manifest already has an identical sidecar, the original text is returned so that its
   // formatting is preserved.
   const texts = opened.drafts.map(({ document, text }) =>

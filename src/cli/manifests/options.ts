@@ -12,6 +12,8 @@ export interface InjectSettings {
   readonly statefulSets: readonly string[];
   /** Whether Helm runs the command as a post-renderer. */
   readonly isHelm: boolean;
+  /** Whether the output may start a rolling update that nothing checks (`--rolling-update`). */
+  readonly allowsRollingUpdate: boolean;
   readonly action: InjectAction;
 }
 

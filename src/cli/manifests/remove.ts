@@ -6,6 +6,7 @@ import { usesOnDeleteStrategy } from '../kubernetes/stateful-set.ts';
 import { adviseOnApplying } from './advice.ts';
 import { applyObjectChanges } from './apply-changes.ts';
 import { type Ensemble, warnAboutTooFewVoters } from './availability.ts';
+import { warnAboutEphemeralData } from './data-volumes.ts';
 import { findNonVotingRoleSetting, readServerConfigFromManifests } from './declared-config.ts';
 import { reparseStatefulSets, type StatefulSetInDocument } from './documents.ts';
 import type { Manifests } from './grouped-manifests.ts';
@@ -16,7 +17,7 @@ import type { EditedDocument } from './restarts.ts';
 import { warnAboutServiceOnRemoval } from './services.ts';
 import { revertSidecarInjection } from './undo-changes.ts';
 import { readUndoRecord } from './undo-record.ts';
-import { assertKnownUpdateStrategy, listChangesForOnDeleteStrategy } from './update-strategy.ts';
+import { listChangesForOnDeleteStrategy } from './update-strategy.ts';
 
 /** What `inject --remove` does with the selected StatefulSets of the whole input. */
 export interface Removal {
@@ -92,17 +93,16 @@ export function removeSidecars(
     input: previous.set,
     output: set,
     ensemble: findEnsemble(previous.set, manifests),
-    needsQuorumCheck: true,
     queriesPeers: false,
     login: {},
   }));
-  for (const { output } of edited) assertKnownUpdateStrategy(output);
   const messages = edited.flatMap(({ input, output, ensemble }) =>
     listMessagesAbout(formatObjectName(output), [
       createNote(summarizeRemoval(input, output, removal)),
       ensemble !== null &&
         usesOnDeleteStrategy(output) &&
         warnAboutTooFewVoters(output, ensemble, manifests),
+      ensemble !== null && warnAboutEphemeralData(output, ensemble.profile, manifests),
       warnAboutServiceOnRemoval(input, removal.isOriginalManifest, manifests),
       !removal.isOriginalManifest && adviseOnLiveObject(input),
       ...adviseOnApplying(input, output),

@@ -1,5 +1,7 @@
 /** Tells the user how to replace the pods of the edited StatefulSets without losing the quorum. */
 
+import { UsageError } from '../../config/usage-error.ts';
+import { getBuiltInProfile } from '../../config/values.ts';
 import { stripDomain } from '../../model/member-names.ts';
 import { formatNameList } from '../../util/pure/lists.ts';
 import { formatNamespaceFlag, quoteShellArgument } from '../../util/pure/shell.ts';
@@ -7,6 +9,7 @@ import { formatFailoverFlag } from '../kubernetes/failover-flag.ts';
 import { requiresManualPodReplacement, usesOnDeleteStrategy } from '../kubernetes/stateful-set.ts';
 import { readDeclaredVoters } from '../profiles/from-settings.ts';
 import type { Ensemble } from './availability.ts';
+import { describeEphemeralData } from './data-volumes.ts';
 import { listServerSettings, listVotingPods } from './declared-config.ts';
 import type { Manifests } from './grouped-manifests.ts';
 import type { LoginOptions } from './login.ts';
@@ -17,6 +20,7 @@ import {
   formatLoginFlag,
   formatRolloutCommand,
   formatRolloutStatusCommand,
+  hasKnownUpdateStrategy,
 } from './update-strategy.ts';
 
 /** A StatefulSet to which `inject` added the sidecar, or from which it removed the sidecar. */
@@ -25,8 +29,6 @@ export interface EditedSet {
   readonly output: StatefulSet;
   /** Null if the manifest does not show which system the pods run. */
   readonly ensemble: Ensemble | null;
-  /** Whether a rolling update of this StatefulSet alone can cost a quorum. */
-  readonly needsQuorumCheck: boolean;
   /** Whether the sidecars of the output query each other. */
   readonly queriesPeers: boolean;
   readonly prometheusNamespace?: string | undefined;
@@ -46,6 +48,59 @@ interface SplitEnsemble {
   readonly observers: readonly string[];
   /** The number of voters that run in none of these StatefulSets. */
   readonly outsiders: number;
+}
+
+/**
+ * Throws a UsageError if applying the output can make Kubernetes replace pods without a check. A silent
+ * switch to OnDelete would be no remedy, because a deployment would then succeed and replace nothing.
+ */
+export function assertSafePodReplacement(
+  edited: readonly EditedSet[],
+  allowsRollingUpdate: boolean,
+  manifests: Manifests,
+): void {
+  const automatic = edited.filter(({ output }) => !requiresManualPodReplacement(output));
+  for (const one of automatic) {
+    const { output } = one;
+    const title = formatObjectName(output);
+    const remedy = `Add --on-delete, apply the result, and replace the pods with \`${formatRollout(one)}\``;
+    if (!hasKnownUpdateStrategy(output)) {
+      throw new UsageError(
+        `${title}: updateStrategy ${output.spec.updateStrategy?.type} may stop all members at once when the pod template changes. ${remedy}`,
+      );
+    }
+    const danger = allowsRollingUpdate ? null : describeRollingUpdate(one, automatic, manifests);
+    if (danger === null) continue;
+    throw new UsageError(
+      `${title}: if this manifest changes the pod template, Kubernetes ${danger}. ${remedy}. If the StatefulSet is new, if its pods already have this template, or if you accept that risk, add --rolling-update instead`,
+    );
+  }
+}
+
+/** Returns what a rolling update would do as a predicate, or null if that update is harmless. */
+function describeRollingUpdate(
+  edited: EditedSet,
+  automatic: readonly EditedSet[],
+  manifests: Manifests,
+): string | null {
+  const { output, ensemble } = edited;
+  const replicas = output.spec.replicas ?? 1;
+  if (replicas === 0) return null;
+  const data = ensemble && describeEphemeralData(output, ensemble.profile, manifests);
+  const loss = data === null ? '' : `. Each replaced pod loses its data, because ${data}`;
+  const split = findSplitEnsemble(edited, manifests);
+  const together = automatic.filter(({ input }) => split?.sets.includes(input));
+  if (together.length > 1)
+    return `restarts ${formatNameList(together.map(({ input }) => input.metadata.name))} at the same time, although they form one ensemble${loss}`;
+  const hasPeers = replicas > 1 || split !== null;
+  if (hasPeers && !isGated(output))
+    return `replaces the pods without checking the other members, which can cost the quorum or data${loss}`;
+  // The gate waits for a vote, which proves a copy of the data only if every voter holds all of it.
+  const isCopyChecked =
+    hasPeers && ensemble !== null && getBuiltInProfile(ensemble.profile).dataCheck === 'vote';
+  return data === null || isCopyChecked
+    ? null
+    : `replaces the pods without checking that their data has another copy${loss}`;
 }
 
 /** Lists the steps that replace the pods, with one sequence of steps for each ensemble. */
@@ -90,7 +145,7 @@ function formatRollout({ output, login, ensemble }: EditedSet): string {
 }
 
 function adviseOnSingleSet(edited: EditedSet): Advice {
-  const { output, needsQuorumCheck } = edited;
+  const { output } = edited;
   if (usesOnDeleteStrategy(output)) {
     return {
       level: 'note',
@@ -100,23 +155,12 @@ function adviseOnSingleSet(edited: EditedSet): Advice {
     };
   }
   if (requiresManualPodReplacement(output)) return null;
-  if (isGated(output)) {
-    return {
-      level: 'note',
-      text: 'Kubernetes updates the pods after you apply the manifest. To follow the rollout, run',
-      command: formatRolloutStatusCommand(output),
-      isNextStep: true,
-    };
-  }
-  return (
-    needsQuorumCheck &&
-    (output.spec.replicas ?? 1) > 1 && {
-      level: 'warning',
-      text: 'if the running pods already have this template, applying it replaces no pod. If the template has changed, Kubernetes replaces the pods without waiting for the quorum. To replace them safely, add --on-delete, apply the result, and run',
-      command: formatRollout(edited),
-      isNextStep: true,
-    }
-  );
+  return {
+    level: 'note',
+    text: 'Kubernetes replaces the pods if this manifest changes their template. To follow the rollout, run',
+    command: formatRolloutStatusCommand(output),
+    isNextStep: true,
+  };
 }
 
 export function listNames(list: string | undefined): string[] {

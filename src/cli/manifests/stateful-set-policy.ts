@@ -84,7 +84,6 @@ function generatePolicy(
     input: set,
     output: set,
     ensemble: plan,
-    needsQuorumCheck: false,
     queriesPeers: plan.ask.includes('peers'),
     prometheusNamespace: options.prometheusNamespace,
     login: plan,

@@ -2,7 +2,6 @@
 
 import { adviseOnApplying, listInjectionWarnings } from './advice.ts';
 import { applyObjectChanges, type ObjectChanges } from './apply-changes.ts';
-import { hasMajority } from './availability.ts';
 import { reparseStatefulSets, type StatefulSetInDocument } from './documents.ts';
 import type { Manifests } from './grouped-manifests.ts';
 import { formatObjectName, listAppContainers, type StatefulSet } from './manifest.ts';
@@ -118,7 +117,6 @@ export function addSidecars(
     input,
     output: set,
     ensemble: plan,
-    needsQuorumCheck: !plan.gate && hasMajority(plan.profile),
     queriesPeers: plan.ask.includes('peers'),
     prometheusNamespace: options.prometheusNamespace,
     login: plan,

@@ -36,7 +36,7 @@ export function shouldSwitchToOnDelete(
   isHelm: boolean,
 ): boolean {
   if (options.onDelete) return !usesOnDeleteStrategy(set);
-  assertKnownUpdateStrategy(set, options);
+  if (!hasKnownUpdateStrategy(set)) return false;
   if (!options.gate || !hasParallelPodManagement(set) || requiresManualPodReplacement(set))
     return false;
   if (!isHelm) return true;
@@ -45,17 +45,9 @@ export function shouldSwitchToOnDelete(
   );
 }
 
+/** Another strategy, such as Recreate (Kubernetes 1.37), may stop all pods first. */
 export function hasKnownUpdateStrategy({ spec }: StatefulSet): boolean {
   return ['RollingUpdate', 'OnDelete'].includes(spec.updateStrategy?.type || 'RollingUpdate');
-}
-
-/** Throws a UsageError for a strategy such as Recreate (Kubernetes 1.37), which stops all pods first. */
-export function assertKnownUpdateStrategy(set: StatefulSet, login: LoginOptions = {}): void {
-  const type = set.spec.updateStrategy?.type;
-  if (hasKnownUpdateStrategy(set)) return;
-  throw new UsageError(
-    `${formatObjectName(set)}: updateStrategy ${type} may stop all members at once when the pod template changes. Add --on-delete, and replace the pods with ${formatRolloutCommand(set, login)}`,
-  );
 }
 
 /** A gated update waits for a failing pod, so deleting that pod must bring the repaired template. */

@@ -19,7 +19,7 @@ import {
 } from '../../problems/policy-command.ts';
 import { readSetOptions } from './set-option.ts';
 
-const REMOVE_OPTIONS = ['remove', 'statefulset', 'on-delete', 'helm'];
+const REMOVE_OPTIONS = ['remove', 'statefulset', 'on-delete', 'rolling-update', 'helm'];
 
 /** Parses the command-line arguments of `inject`. Throws a UsageError if an argument is invalid. */
 export function readInjectArguments(args: readonly string[], version: string): InjectSettings {
@@ -34,6 +34,11 @@ export function readInjectArguments(args: readonly string[], version: string): I
   }
   const statefulSets = parseOption(given, OPTIONS.statefulset) ?? [];
   const isHelm = parseOption(given, OPTIONS.helm);
+  const allowsRollingUpdate = parseOption(given, OPTIONS.rollingUpdate);
+  if (allowsRollingUpdate && parseOption(given, OPTIONS.onDelete))
+    throw new UsageError(
+      '--on-delete and --rolling-update are mutually exclusive; set only one of them',
+    );
   if (parseOption(given, OPTIONS.remove)) {
     if (parseOption(given, OPTIONS.policy))
       throw new UsageError(
@@ -46,10 +51,17 @@ export function readInjectArguments(args: readonly string[], version: string): I
       file,
       statefulSets,
       isHelm,
+      allowsRollingUpdate,
       action: { kind: 'remove', onDelete: parseOption(given, OPTIONS.onDelete) },
     };
   }
-  return { file, statefulSets, isHelm, action: parseAddOptions(given, version) };
+  return {
+    file,
+    statefulSets,
+    isHelm,
+    allowsRollingUpdate,
+    action: parseAddOptions(given, version),
+  };
 }
 
 /**
@@ -76,7 +88,9 @@ function explainPolicyRemoval(givenNamespace: string | null, names: readonly str
 
 function parseAddOptions(written: RawSettings, version: string): AddSidecarOptions {
   const { flags: given, settings } = readSetOptions(written);
-  const conflict = ['hold', 'on-delete'].find((name) => given.has('policy') && given.has(name));
+  const conflict = ['hold', 'on-delete', 'rolling-update'].find(
+    (name) => given.has('policy') && given.has(name),
+  );
   if (conflict !== undefined) {
     throw new UsageError(
       `--${conflict} has no effect with --policy, because the admission policy only adds a container to pods; omit --${conflict}`,

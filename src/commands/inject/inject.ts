@@ -168,7 +168,7 @@ export function injectIntoManifests(
     action.kind === 'remove'
       ? planRemoval(selected, isNamed, action.onDelete, manifests)
       : planAddition(selected, action, settings, manifests);
-  const result = editDocuments(documents, change, isNamed, manifests);
+  const result = editDocuments(documents, change, settings, manifests);
   const messages = [
     ...result.messages,
     ...findStatefulSetsWithInvalidReplicas(objects).flatMap(({ name, why }) =>

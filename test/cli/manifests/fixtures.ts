@@ -29,8 +29,18 @@ export function readManifestCase(name: string): string {
   return readFileSync(join(TESTS, 'fixtures/manifests', name, 'input.yaml'), 'utf8');
 }
 
-/** Runs `inject` in-process on a text. `report` has each message and its command on one line. */
+/** Adds `--rolling-update` unless the arguments say how to replace the pods. */
+export function allowRollingUpdate(args: readonly string[]): readonly string[] {
+  const hasChoice = args.some((arg) => /^--(?:on-delete|rolling-update|policy)\b/.test(arg));
+  return hasChoice ? args : ['--rolling-update', ...args];
+}
+
 export function runInject(text: string, ...args: string[]) {
+  return runInjectAsGiven(text, ...allowRollingUpdate(args));
+}
+
+/** Runs `inject` in-process on a text. `report` has each message and its command on one line. */
+export function runInjectAsGiven(text: string, ...args: string[]) {
   const result = injectIntoManifests(
     text,
     'standard input',

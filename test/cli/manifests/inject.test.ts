@@ -9,14 +9,14 @@ import { DETECTION_RULES } from '../../../src/cli/profiles/detection-rules.ts';
 import { inject } from '../../../src/commands/inject/inject.ts';
 import { getContainer, getStatefulSet, readEnv } from '../../deploy/manifest.ts';
 import { parseManifestText } from '../../deploy/render.ts';
-import { readFixture, runInject } from './fixtures.ts';
+import { allowRollingUpdate, readFixture, runInject } from './fixtures.ts';
 
 /** Runs `inject` on the text and returns its exit code and output. */
 async function run(text: string | Uint8Array, args: readonly string[] = []) {
   let out = '';
   let error = '';
   const bytes = typeof text === 'string' ? new TextEncoder().encode(text) : text;
-  const exitCode = await inject(args, {
+  const exitCode = await inject(allowRollingUpdate(args), {
     out: (more) => {
       out += more;
     },

@@ -127,7 +127,7 @@ test('the printed steps replace each pod of a healthy ensemble, and stop at a br
 
 test('each printed rollout and diagnose command has --pod-login only if inject got it', () => {
   for (const text of [SPLIT, readManifestCase('redis-cluster-with-password-file')]) {
-    for (const args of [[], ['--on-delete'], ['--policy']]) {
+    for (const args of [['--on-delete'], ['--policy']]) {
       const commands = listSteps(text, ...args, '--pod-login').flatMap((step) =>
         step.split(' && '),
       );

@@ -19,16 +19,20 @@ import { run } from '../../deploy/tools.ts';
 import { buildProgram } from '../../support/built-program.ts';
 import { HEAP_LIMIT_MIB, IMAGE_FLAGS } from '../../support/image-flags.ts';
 import { skipWithout, toolPath } from '../../support/tools.ts';
-import { readFixture } from './fixtures.ts';
+import { allowRollingUpdate, readFixture } from './fixtures.ts';
 
 const program = resolve(buildProgram().path);
 
 /** Runs the built `inject` command on standard input and returns its output. */
 function inject(input: string, ...args: string[]): string {
-  const { status, stdout, stderr } = spawnSync(process.execPath, [program, 'inject', ...args], {
-    input,
-    encoding: 'utf8',
-  });
+  const { status, stdout, stderr } = spawnSync(
+    process.execPath,
+    [program, 'inject', ...allowRollingUpdate(args)],
+    {
+      input,
+      encoding: 'utf8',
+    },
+  );
   assert.equal(status, 0, stderr);
   return stdout;
 }
@@ -55,13 +59,20 @@ test('an unknown flag leaves standard output empty, with exit code 2', () => {
   assert.match(stderr, /did you mean --gate/);
 });
 
+test('a refused rolling update leaves standard output empty, with exit code 2', () => {
+  const file = join(deployFolder, 'examples/zookeeper/statefulset.yaml');
+  const { status, stdout, stderr } = buildProgram().run(['inject', file]);
+  assert.deepEqual([status, stdout], [2, '']);
+  assert.match(stderr, /--on-delete.*--rolling-update/);
+});
+
 test('a fresh build is executable without an npm install', () => {
   assert.match(run(program, ['version']), /^\d+\.\d+/);
 });
 
 test('inject reads a file and prints it with the sidecar added', () => {
   const file = join(deployFolder, 'examples/zookeeper/statefulset.yaml');
-  const { status, stdout, stderr } = buildProgram().run(['inject', file]);
+  const { status, stdout, stderr } = buildProgram().run(['inject', file, '--on-delete']);
   assert.equal(status, 0);
   assert.match(stderr, /StatefulSet zookeeper: added the quorum-probe sidecar next to zookeeper/);
   assert.ok(getContainer(getStatefulSet(parseManifestText(stdout)), 'quorum-probe'));
@@ -69,11 +80,15 @@ test('inject reads a file and prints it with the sidecar added', () => {
 
 /** Runs `inject` with the heap limit of the container image. */
 function injectWithImageFlags(input: string, ...args: string[]) {
-  return spawnSync(process.execPath, [...IMAGE_FLAGS, program, 'inject', ...args], {
-    input,
-    encoding: 'utf8',
-    maxBuffer: 16 * 1024 * 1024,
-  });
+  return spawnSync(
+    process.execPath,
+    [...IMAGE_FLAGS, program, 'inject', ...allowRollingUpdate(args)],
+    {
+      input,
+      encoding: 'utf8',
+      maxBuffer: 16 * 1024 * 1024,
+    },
+  );
 }
 
 test("a megabyte of manifests fits into the image's heap", () => {

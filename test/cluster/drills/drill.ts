@@ -76,7 +76,7 @@ async function injectSidecar(manifest: string, flags: string, namespace: string)
   const shell = await openShell(namespace);
   writeFileSync(join(shell.folder, 'manifests.yaml'), manifest);
   return shell.run(
-    `quorum-probe inject manifests.yaml --statefulset ${NAME} --ask server,peers,envoy --pod-login --image ${IMAGES.probe} ${flags}`,
+    `quorum-probe inject manifests.yaml --statefulset ${NAME} --ask server,peers,envoy --pod-login --rolling-update --image ${IMAGES.probe} ${flags}`,
   );
 }
 

@@ -216,7 +216,7 @@ clusterCase(
       'reapplying the manifest must not change the StatefulSet',
     );
     await shell.run(
-      `kubectl kustomize . | ${INJECT} | quorum-probe inject --remove | kubectl apply -f -`,
+      `kubectl kustomize . | ${INJECT} | quorum-probe inject --remove --rolling-update | kubectl apply -f -`,
     );
     await waitUntilAllReady('the probe has been removed from all pods', false);
     return `ready after ${ready}, unchanged after reapplying, removed after ${after()}`;

@@ -140,7 +140,7 @@ clusterCase(
     await apply(namespace, shared);
     user.write('manifests.yaml', REDIS + shared);
     const advice = await user.run(
-      'quorum-probe inject manifests.yaml --ask peers --prometheus-namespace monitoring >/dev/null',
+      'quorum-probe inject manifests.yaml --on-delete --ask peers --prometheus-namespace monitoring >/dev/null',
     );
     await user.run(/kubectl get networkpolicies.*/.exec(advice)?.[0] ?? assert.fail(advice));
     assert.equal(await listPolicies(), 'redis-quorum-probe shared');

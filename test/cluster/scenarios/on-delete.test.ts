@@ -71,7 +71,7 @@ for (const tool of ['client-side', 'server-side', 'helm'] as const) {
       assert.doesNotMatch(template, /emptyDir/);
 
       await runAdvisedPatch(tool, runInject(switched.text).report);
-      await shell.run(formatApply(tool, name, '--on-delete=false'));
+      await shell.run(formatApply(tool, name, '--rolling-update'));
       assert.equal(await getField('updateStrategy.type'), 'RollingUpdate');
       assert.equal(await getField('template'), template, 'switching back replaces no pod');
     }

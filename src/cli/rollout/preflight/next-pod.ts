@@ -1,5 +1,4 @@
 /** Asks the API server, with a server-side dry run, whether it would admit a StatefulSet's next pod. */
-import * as z from 'zod';
 import { sanitizeLine } from '../../../util/terminal.ts';
 import type { Kubectl, KubectlResult } from '../../kubernetes/kubectl.ts';
 import {
@@ -10,6 +9,7 @@ import {
 } from '../../kubernetes/objects.ts';
 import {
   buildPodLabels,
+  listClaimTemplateNames,
   mayReturnWithOldTemplate,
   readOrdinal,
 } from '../../kubernetes/stateful-set.ts';
@@ -45,10 +45,6 @@ const TEMPORARY_ERROR =
   /failed calling webhook|status unknown for quota|not yet ready|timed out|deadline exceeded|\((?:InternalError|ServiceUnavailable|TooManyRequests|Timeout|ServerTimeout)\)|unable to connect|connection (?:refused|reset|lost)|was refused|\bEOF$/im;
 /** The name is checked last, when the pod would be stored (`registry/generic/registry/dryrun.go`). */
 const NAME_IN_USE = /\(AlreadyExists\)|pods "[^"]*" already exists/;
-
-const claimTemplatesSchema = z
-  .array(z.object({ metadata: z.object({ name: z.string() }) }))
-  .catch([]);
 
 /**
  * Submits the pod under its real name, because a rule can read that name. While the old pod exists, the
@@ -93,9 +89,9 @@ function buildNextPod(set: StatefulSetObject, podName: string): object | null {
   const { template } = spec;
   if (!template?.spec) return null;
   const { name, namespace, uid } = metadata;
-  const claims = claimTemplatesSchema.parse(spec['volumeClaimTemplates']).map((claim) => ({
-    name: claim.metadata.name,
-    persistentVolumeClaim: { claimName: `${claim.metadata.name}-${podName}` },
+  const claims = listClaimTemplateNames(set).map((claim) => ({
+    name: claim,
+    persistentVolumeClaim: { claimName: `${claim}-${podName}` },
   }));
   const otherVolumes = (template.spec.volumes ?? []).filter(
     (volume) => !claims.some((claim) => claim.name === volume.name),
