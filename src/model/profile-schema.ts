@@ -250,12 +250,12 @@ const advice = z
       rolloutWithoutStatus: sentence
         .optional()
         .describe(
-          'Sentences that rollout adds to its warning if no server responds to the status request. They say what else rollout cannot check, and what to do about that.',
+          'Sentences that rollout adds to its refusal if no server responds to the status request. They say what else rollout cannot check, and what to do about that.',
         ),
       rolloutWithClientData: sentence
         .optional()
         .describe(
-          "Sentences that say which replication of the clients' data rollout does not wait for, and what to do about that. rollout prints them as a warning, unless all servers run and none holds such data (see dataCheck).",
+          "Sentences that say which replication of the clients' data rollout does not wait for, and what to do about that. rollout prints them unless all servers run and none holds such data. If nothing shows a copy of that data (see dataCheck), they are part of its refusal.",
         ),
       withoutQuorum: sentence
         .default('Writes and consistent reads fail.')

@@ -2,6 +2,7 @@
 import { blocksStop, isAboutData, joinReasons, type StopCheck } from '../../model/stop-checks.ts';
 import { describePartitions, describeUnconfirmedMembers } from '../../quorum/stop/vote-checks.ts';
 import { describeLostRedundancy, planHandover } from './data-plan.ts';
+import { findUncheckedData, findUnreadStatus } from './missing-evidence.ts';
 import {
   ACCEPT_UNREAD_STATUS,
   explainUnreadStatus,
@@ -26,7 +27,11 @@ export interface Candidate {
 type EvictionRule = (candidate: Candidate) => RolloutStep | null;
 
 /** A pod's data server can work although its voter does not, so a repair must pass these rules too. */
-export const DATA_RULES: readonly EvictionRule[] = [waitForDataCopy, waitForHandover];
+export const DATA_RULES: readonly EvictionRule[] = [
+  waitForDataCopy,
+  waitForHandover,
+  refuseUncheckedData,
+];
 
 export const VOTER_RULES: readonly EvictionRule[] = [
   refuseLastingFault,
@@ -35,6 +40,7 @@ export const VOTER_RULES: readonly EvictionRule[] = [
   refuseUnseenVoters,
   waitForRedundancy,
   ...DATA_RULES,
+  refuseUnreadStatus,
 ];
 
 /** Returns the step of the first rule that objects. */
@@ -109,6 +115,16 @@ function waitForHandover(candidate: Candidate): RolloutStep | null {
     };
   const isPrimary = pod.status?.replication?.role === 'primary';
   return wait(explain(isPrimary ? ', and no pod of this StatefulSet can take over that role' : ''));
+}
+
+function refuseUncheckedData({ state, selection, pod }: Candidate): RolloutStep | null {
+  const refusal = findUncheckedData(state, selection, pod);
+  return refusal && refuse(refusal);
+}
+
+function refuseUnreadStatus({ state, selection }: Candidate): RolloutStep | null {
+  const refusal = findUnreadStatus(state, selection);
+  return refusal && refuse(refusal);
 }
 
 function findBlockingDataCheck(

@@ -98,7 +98,7 @@ function findDoubt({ rejoinRisks, pods }: RolloutState, options: RolloutOptions)
     : explainUnreadStatus(unread);
 }
 
-/** A drained pod may not return soon, so its data needs a copy. The check has no risk in a system that cannot show one. */
+/** A drained pod may not return soon, so its data needs a copy. A rollout waits for the pod instead. */
 function findMissingCopy({ checks }: Eviction, options: RolloutOptions): string | null {
   const risk = 'data-copy-missing';
   const check = checks?.find((one) => one.risk === risk);

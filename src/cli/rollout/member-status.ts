@@ -1,6 +1,6 @@
 /** Adds what `rollout` needs to know about each member to the facts from the inspection. */
 
-import { isPeerPort, listStatusPorts } from '../../model/profile.ts';
+import { isPeerPort } from '../../model/profile.ts';
 import { buildStopFacts, type StopFacts, type StopMember } from '../../quorum/stop/stop-facts.ts';
 import type { DiagnosedMember, EnsembleDiagnosis } from '../inspection/analyze/schema.ts';
 import type { EnsembleInspectionResult } from '../inspection/inspect.ts';
@@ -26,8 +26,6 @@ export interface RolloutMember extends StopMember {
   /** Why the server returned no status, and what would change that. Null if it did, or was not asked. */
   readonly statusGap: string | null;
   readonly accessProblem: AccessProblem | null;
-  /** True if the server has not opened its status port, so no option or permission can provide a status. */
-  readonly offersNoStatus: boolean;
   /** True if the server's own status says that it does not serve, or its status requests time out. */
   readonly hasBadStatus: boolean;
   /** True if the server has rejoined, and has yet to get its vote back. */
@@ -82,7 +80,6 @@ export function describeRolloutMembers(
           findStatusGap(inspection, name)?.reason ??
           (member.status?.areVotesUnread ? UNREAD_VOTES : null),
         accessProblem: hasStoppedAnswering ? null : findAccessProblem(inspection, name),
-        offersNoStatus: memory.answeringPods.size === 0 && isStatusPortClosed(inspection, name),
         hasBadStatus: server?.state === 'not-serving' || server?.state === 'unresponsive',
         awaitsVote:
           facts.requirements.rejoinsWithoutVote && !member.isVoter && !nonVoters.includes(name),
@@ -101,16 +98,6 @@ export function describeRolloutMembers(
     ];
   });
   return { facts, members };
-}
-
-/** A request must have been tried, and the sockets must show why it failed. */
-function isStatusPortClosed(inspection: EnsembleInspectionResult, name: string): boolean {
-  const { members, settings } = inspection.parsed;
-  const table = members.find((each) => each.name === name)?.reads.at(-1)?.table;
-  const gap = findStatusGap(inspection, name);
-  if (table === undefined || gap === undefined || gap.kind === 'unavailable') return false;
-  const ports = listStatusPorts(settings.profile);
-  return !table.listeners.some(({ local }) => ports.includes(local.port));
 }
 
 /** A member that had no vote before the first eviction is meant to have none, unless too few others vote. */

@@ -38,6 +38,7 @@ const CHECKS: readonly RefusalCheck[] = [
   checkUnknownPorts,
   checkPeerPorts,
   checkRejoinRisks,
+  checkDns,
   checkSkippedPods,
   checkBudget,
   checkJoinEvidence,
@@ -120,7 +121,7 @@ export function explainUnreadStatus(pods: readonly RolloutPod[]): string {
   return `${describeUnreadStatus(pods)}; ${ACCEPT_UNREAD_STATUS}`;
 }
 
-function describeUnreadStatus(pods: readonly RolloutPod[]): string {
+export function describeUnreadStatus(pods: readonly RolloutPod[]): string {
   const gaps = new Set(
     pods.map(({ statusGap }) => statusGap ?? 'the server gave no usable answer'),
   );
@@ -284,6 +285,25 @@ function checkRejoinRisks(
   return { risk: found.risk, text: describeCause(found.cause), condition: found.cause.headline };
 }
 
+/**
+ * A cache can answer from expired entries for as long as the cluster's DNS is down, so a lookup proves
+ * nothing. The peers would then never learn the address of a replaced pod.
+ */
+function checkDns(
+  { clusterDns }: RolloutState,
+  _: RolloutPodSelection,
+  [next]: readonly RolloutPod[],
+): Refusal | null {
+  if (clusterDns !== 'failed' || next === undefined || (next.vote === 'none' && !next.serving))
+    return null;
+  const condition = "the cluster's DNS Service has no ready pod";
+  return {
+    risk: 'rejoin-at-risk',
+    condition,
+    text: `The members could not find a replaced pod, because ${condition}. A DNS cache may still answer, but only with the old addresses. Restore the pods that \`kubectl get pods -n kube-system -l k8s-app=kube-dns\` lists. Accept the risk only if another resolver serves the cluster's names.`,
+  };
+}
+
 function checkSkippedPods(
   state: RolloutState,
   { skip }: RolloutPodSelection,
@@ -329,15 +349,11 @@ function checkBudget(
   };
 }
 
-/**
- * Servers that offer no status at all are exempt, because their stored Jobs must keep working and no
- * permission would help. Their rollout ends with a warning instead of a claim that they have joined.
- */
 function checkJoinEvidence(state: RolloutState, selection: RolloutPodSelection): Refusal | null {
   if (!lacksJoinEvidence(state)) return null;
   const serving = state.pods.filter((pod) => pod.serving && !isLeftOut(pod, selection));
   const unread = serving.filter(({ confirmation }) => confirmation === 'not-asked');
-  if (unread.every(({ offersNoStatus }) => offersNoStatus)) return null;
+  if (unread.length === 0) return null;
   const finding = describeUnreadStatus(unread);
   return {
     risk: 'status-unreadable',

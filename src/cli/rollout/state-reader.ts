@@ -1,9 +1,12 @@
 /** Reads the state of a rollout's members, and remembers what the earlier inspections have shown. */
 
+import type { CheckResult } from '../../model/stop-checks.ts';
 import { createPolicyCheckMemory } from '../inspection/collect/closed-ports.ts';
 import { collectOrReportGap } from '../inspection/collect/gaps.ts';
+import { usesHostNames } from '../inspection/collect/member-hosts.ts';
 import { readPodEvents } from '../inspection/collect/pod-events.ts';
 import type { DataCollectionDependencies } from '../inspection/collect/read-pod.ts';
+import { checkClusterDns, describeOwnDnsSettings } from '../inspection/collect/resolver.ts';
 import {
   analyzeCollectedData,
   type EnsembleInspectionResult,
@@ -52,6 +55,7 @@ export function createStateReader(
   const policyMemory = createPolicyCheckMemory();
   const updateObjections = trackStandingObjections();
   let memory = EMPTY_ROLLOUT_MEMORY;
+  let clusterDns: CheckResult = 'unknown';
   let budgets: Promise<BudgetSnapshot | null> | undefined;
   let lastInspection: EnsembleInspectionResult | undefined;
 
@@ -81,7 +85,12 @@ export function createStateReader(
   }: OwnChanges): Promise<RolloutState> {
     // Only `--may-stop` reads the logs and events, because a rollout would read them every few seconds.
     const request = { target, overrides, debugImage, explain: mayStop !== null, policyMemory };
-    const inspection = await inspectEnsemble(request, dependencies);
+    const [inspection, hasClusterDns] = await Promise.all([
+      inspectEnsemble(request, dependencies),
+      checkClusterDns(kubectl),
+    ]);
+    // A failure stands until a later reading withdraws it.
+    if (hasClusterDns !== null) clusterDns = hasClusterDns ? 'passed' : 'failed';
     const { located } = inspection;
     lastInspection = inspection;
     // The budgets are read only once, because their status lags behind the pods that are replaced.
@@ -120,7 +129,10 @@ export function createStateReader(
         return listFailures(earlier, { ...settings, restartUids: new Set(), isResuming: false });
       },
     });
-    return { ...state, standingObjections };
+    const needsClusterDns =
+      usesHostNames(located, inspection.collection) &&
+      located.pods.some((pod) => describeOwnDnsSettings(pod) === null);
+    return { ...state, standingObjections, ...(needsClusterDns && { clusterDns }) };
   }
 
   return {

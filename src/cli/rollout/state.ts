@@ -4,6 +4,7 @@
  */
 
 import { UsageError } from '../../config/usage-error.ts';
+import type { CheckResult } from '../../model/stop-checks.ts';
 import { referToProcedure } from '../../problems/remedy.ts';
 import type { RolloutRisk } from '../../problems/rollout-risks.ts';
 import type { StopFacts } from '../../quorum/stop/stop-facts.ts';
@@ -132,6 +133,8 @@ export interface RolloutState {
   readonly rejoinRisks: readonly RejoinRisk[];
   /** The failures that earlier inspections have shown, and whose sources cannot be read now. */
   readonly standingObjections?: readonly StandingObjection[];
+  /** Whether the cluster's DNS Service has a ready pod. Absent if the members do not depend on it. */
+  readonly clusterDns?: CheckResult | undefined;
   /** The kinds of objects that could not be checked for such risks. */
   readonly unreadKinds?: readonly string[] | undefined;
   /** How to move a member's data aside, as a phrase that starts with a verb. */

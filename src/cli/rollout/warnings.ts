@@ -11,6 +11,8 @@ import type { RolloutPod, RolloutState } from './state.ts';
 
 const NO_BUDGET_WARNING =
   'Warning: no PodDisruptionBudget covers these pods, so a node drain can evict a second member during the rollout. Create one with maxUnavailable: 1.';
+const UNKNOWN_DNS_NOTE =
+  "Not checked: whether the cluster's DNS works, because no EndpointSlice of kube-dns can be read in kube-system.";
 const UNKNOWN_OUTCOME_WARNING =
   'Warning: the pods have been replaced and have opened their ports, but nothing shows whether they have joined the cluster. Check that yourself.';
 
@@ -38,7 +40,8 @@ export function listPlanWarnings(
 }
 
 /** Names what could keep a restarted member from rejoining, but has not caused a refusal. */
-export function warnAboutRejoining({ causes, rejoinRisks, unreadKinds }: RolloutState): string[] {
+export function warnAboutRejoining(state: RolloutState): string[] {
+  const { causes, rejoinRisks, unreadKinds, clusterDns, pods } = state;
   const warnings = [
     ...rejoinRisks.map(({ cause }) => cause),
     ...causes.filter(({ code }) => code === 'policies-not-checked'),
@@ -46,6 +49,9 @@ export function warnAboutRejoining({ causes, rejoinRisks, unreadKinds }: Rollout
     ({ code, headline, steps }) =>
       `Warning: ${headline} (${code}). ${joinStepsWithCommands(steps)}`,
   );
+  // A sidecar tests DNS itself before each stop.
+  if (clusterDns === 'unknown' && pods.some(({ sidecar }) => sidecar === null))
+    warnings.push(UNKNOWN_DNS_NOTE);
   return unreadKinds === undefined
     ? warnings
     : [

@@ -81,7 +81,6 @@ function createPod(fields: PodFields, ordinal: number): RolloutPod {
     electionPort: 'unknown',
     standalone: null,
     usesUnknownPorts: false,
-    offersNoStatus: false,
     symptoms: [],
     missingEvidence: null,
     confirmation: 'own',

@@ -50,21 +50,61 @@ test('no member may stop while another one is partitioned', async () => {
   );
 });
 
-test('no member may stop if it could not rejoin', async () => {
+function loadClusterWithHostNames(spec: object = {}): FakeCluster {
   const value = ADDRESSES.map(
     (_, at) => `server.${at}=zookeeper-${at}.zookeeper-headless:2888:3888`,
   ).join(' ');
-  const server = {
+  const container = {
     name: 'zookeeper',
     image: 'zookeeper:3.9',
     env: [{ name: 'ZOO_SERVERS', value }],
   };
   const pods = ADDRESSES.map((address, at) =>
-    pod(`zookeeper-${at}`, address, { spec: { containers: [server] } }),
+    pod(`zookeeper-${at}`, address, { spec: { containers: [container], ...spec } }),
   );
-  const { mayStop, text } = await ask(withObjects(loadHealthyCluster(), { pods, services: [] }));
+  return withObjects(loadHealthyCluster(), { pods });
+}
+
+test('no member may stop if it could not rejoin', async () => {
+  const { mayStop, text } = await ask(withObjects(loadClusterWithHostNames(), { services: [] }));
   assert.equal(mayStop, false);
   assert.match(text, /rejoin-at-risk/);
+});
+
+function withClusterDns(cluster: FakeCluster, ...readiness: boolean[]): FakeCluster {
+  const slice = {
+    kind: 'EndpointSlice',
+    metadata: { name: 'kube-dns-a', namespace: 'kube-system', labels: { 'k8s-app': 'kube-dns' } },
+    endpoints: readiness.map((ready) => ({ addresses: ['192.0.2.53'], conditions: { ready } })),
+  };
+  return withObjects(cluster, { endpointslices: [slice] });
+}
+
+test("no member may stop while only a cache can answer for the cluster's DNS", async () => {
+  for (const readiness of [[], [false, false]]) {
+    const cluster = withClusterDns(loadClusterWithHostNames(), ...readiness);
+    const { mayStop, text } = await ask(cluster);
+    assert.equal(mayStop, false);
+    assert.match(text, /rejoin-at-risk: .*DNS Service has no ready pod/);
+    assert.ok((await ask(cluster, '--accept-risk=rejoin-at-risk')).mayStop);
+  }
+});
+
+test("a member may stop if the cluster's DNS has a ready pod, or if the members use another resolver", async () => {
+  for (const cluster of [
+    withClusterDns(loadClusterWithHostNames(), false, true),
+    withClusterDns(loadClusterWithHostNames({ dnsPolicy: 'None' })),
+  ]) {
+    const { mayStop, text } = await ask(cluster);
+    assert.ok(mayStop, text);
+    assert.doesNotMatch(text, /cluster's DNS/);
+  }
+});
+
+test("the answer says if the cluster's DNS could not be checked", async () => {
+  const { mayStop, text } = await ask(loadClusterWithHostNames());
+  assert.ok(mayStop, text);
+  assert.match(text, /Not checked: whether the cluster's DNS works/);
 });
 
 test('connections stand in for a status only if that risk is accepted', async () => {

@@ -10,7 +10,7 @@ const CONNECTED = 'HTTP/1.1 200 OK\r\nconnection: close\r\n\r\nCluster Status: C
 
 type Status = 'closed' | 'unreadable' | 'connected';
 
-async function rollOut(t: TestContext, before: Status, after: Status) {
+async function rollOut(t: TestContext, before: Status, after: Status, risks = 'data-copy-missing') {
   function createNode(address: string, status: Status): FakeMember {
     const ports = ['*:8443', '*:11443', ...(status === 'closed' ? [] : ['127.0.0.1:52020'])];
     return {
@@ -21,19 +21,22 @@ async function rollOut(t: TestContext, before: Status, after: Status) {
     };
   }
   const lines: string[] = [];
-  const { outcome, evicted } = await runRollout({
-    listMembers: (replaced) =>
-      ADDRESSES.map((address, at) =>
-        createNode(address, replaced.includes(`zookeeper-${at}`) ? after : before),
-      ),
-    print: (line) => lines.push(line),
-  });
+  const { outcome, evicted } = await runRollout(
+    {
+      listMembers: (replaced) =>
+        ADDRESSES.map((address, at) =>
+          createNode(address, replaced.includes(`zookeeper-${at}`) ? after : before),
+        ),
+      print: (line) => lines.push(line),
+    },
+    [`--accept-risk=${risks}`],
+  );
   return { result: [outcome, evicted.length], output: lines.join('\n') };
 }
 
 for (const [before, after, result, message] of [
   ['connected', 'connected', ['complete', 3], /The rollout is complete/],
-  ['closed', 'closed', ['complete', 3], /nothing shows whether they have joined/],
+  ['closed', 'closed', ['status-unreadable', 0], /would go unnoticed/],
   ['unreadable', 'unreadable', ['status-unreadable', 0], /would go unnoticed/],
   ['connected', 'closed', ['status-unreadable', 1], /cannot be read/],
 ] as const) {
@@ -44,3 +47,14 @@ for (const [before, after, result, message] of [
     assert.equal(output.includes('The rollout is complete'), after === 'connected');
   });
 }
+
+test('a rollout of NiFi without a status does not claim that the nodes have joined', async (t) => {
+  const { result, output } = await rollOut(
+    t,
+    'closed',
+    'closed',
+    'data-copy-missing,status-unreadable',
+  );
+  assert.deepEqual(result, ['complete', 3], output);
+  assert.match(output, /nothing shows whether they have joined/);
+});

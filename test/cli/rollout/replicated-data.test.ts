@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { elasticsearch } from '../../../src/profiles/elasticsearch.ts';
 import { kafkaKraft } from '../../../src/profiles/kafka-kraft.ts';
+import { rabbitmq } from '../../../src/profiles/rabbitmq.ts';
 import { listens } from '../../links/rows.ts';
 import {
   readShardHealth,
@@ -85,7 +86,7 @@ test('a rollout repairs a node that has not joined, although shards recover', as
   assert.deepEqual(await runRollout({ listMembers }), { outcome: 'timeout', evicted: [PODS[2]] });
 });
 
-test('a rollout warns that it cannot wait for shards only if no server returns its status', async () => {
+test('a rollout says that it cannot wait for shards only if no server returns its status', async () => {
   const advice = elasticsearch.advice.rolloutWithoutStatus ?? assert.fail('there is no advice');
   assert.ok((await printPlan(listNodes('401 {}', () => '401 {}'))).includes(advice));
   assert.ok(!(await printPlan(listNodes(YELLOW))).includes(advice));
@@ -133,19 +134,70 @@ for (const [nodes, ports, warns] of [
 ] as const) {
   test(`a rollout ${warns ? 'warns' : 'does not warn'} about partitions if the Kafka nodes ${nodes}`, async (t) => {
     const advice = kafkaKraft.advice.rolloutWithClientData ?? assert.fail('there is no advice');
-    const plan = await printPlan(listKafkaNodes(t, ports), ['--profile=kafka-kraft']);
+    const plan = await printPlan(listKafkaNodes(t, ports), [
+      '--profile=kafka-kraft',
+      '--accept-risk=data-copy-missing,status-unreadable',
+    ]);
     assert.match(plan, /will be evicted/);
     assert.equal(plan.includes(`Warning: ${advice}`), warns);
   });
 }
 
 for (const [answer, response, expected] of [
-  ['a TLS alert', '\x15\x03\x03\x00\x02\x02\x50', { outcome: 'complete', evicted: PODS }],
+  ['a TLS alert', '\x15\x03\x03\x00\x02\x02\x50', { outcome: 'status-unreadable', evicted: [] }],
   ['garbage', '<html>\r\n\r\n', { outcome: 'timeout', evicted: [] }],
 ] as const) {
   test(`a rollout without credentials ends with "${expected.outcome}" if every server sends ${answer}`, async () => {
     const listMembers = () =>
       listNodes(YELLOW).map((node) => ({ ...node, forward: { 9200: () => response } }));
     assert.deepEqual(await runRollout({ listMembers }), expected);
+  });
+}
+
+test('a rollout relies on connections alone only if that risk is accepted', async () => {
+  const listMembers = () => listNodes('401 {}', () => '401 {}');
+  assert.deepEqual(await runRollout({ listMembers }), {
+    outcome: 'status-unreadable',
+    evicted: [],
+  });
+  assert.deepEqual(await runRollout({ listMembers }, ['--accept-risk=status-unreadable']), {
+    outcome: 'complete',
+    evicted: PODS,
+  });
+});
+
+for (const args of [[], ['--only=zookeeper-1'], ['--may-stop=zookeeper-1']]) {
+  test(`${['rollout', ...args].join(' ')} stops no RabbitMQ node until a person has checked the queues`, async () => {
+    const lines: string[] = [];
+    const scenario: RolloutScenario = {
+      listMembers: () =>
+        ADDRESSES.map((address, ordinal) => ({
+          address,
+          reads: [join(CAPTURES, 'others/rabbitmq/healthy', String(ordinal))],
+          spec: { containers: [{ name: 'rabbitmq', image: 'rabbitmq:3.10' }] },
+        })),
+      print: (line) => lines.push(line),
+    };
+    assert.deepEqual(await runRollout(scenario, args), {
+      outcome: 'data-copy-missing',
+      evicted: [],
+    });
+    assert.ok(lines.at(-1)?.includes(rabbitmq.advice.rolloutWithClientData ?? assert.fail()));
+    const accepted = await runRollout(scenario, [...args, '--accept-risk=data-copy-missing']);
+    assert.equal(accepted.outcome, 'complete');
+  });
+}
+
+for (const [nodes, ports, isRefused] of [
+  ['a broker whose controller is out', [9092, 9093], true],
+  ['a node that is only a controller', [9093], false],
+  ['a node that is not running', [], false],
+] as const) {
+  test(`a rollout ${isRefused ? 'refuses' : 'agrees'} to repair ${nodes}`, async (t) => {
+    const plan = await printPlan(listKafkaNodes(t, ports), [
+      '--profile=kafka-kraft',
+      '--accept-risk=status-unreadable',
+    ]);
+    assert.equal(plan.includes('--accept-risk=data-copy-missing'), isRefused, plan);
   });
 }

@@ -68,9 +68,11 @@ const RECOVERY_MS = 90_000;
  */
 const QUIET = { afterEventMs: 15_000, beforeFaultMs: 30_000, slowdown: 4 };
 const ACCEPT_SPREAD_FLAG = '--accept-risk=revision-not-joined';
+/** The simulation has no model of these systems' data, so the operator vouches for it. */
+const UNCHECKED_DATA: readonly string[] = ['kafka-kraft', 'nifi'];
 /** These requests draw no latency, because several regression seeds depend on the second of an eviction. */
 const PREFLIGHT_REQUEST =
-  /^(?:auth |create --dry-run|get (?:resourcequotas|persistentvolumeclaims|mutatingadmissionpolicies) )/;
+  /^(?:auth |create --dry-run|get (?:resourcequotas|persistentvolumeclaims|mutatingadmissionpolicies|endpointslices --namespace=kube-system) )/;
 
 interface Command {
   readonly label: string;
@@ -225,6 +227,7 @@ export async function runRolloutScenario(
   async function runCommand(command: Command): Promise<CommandResult> {
     const { label, flags = plan.flags, only, interruptAfterMs } = command;
     const args = [`statefulset/${SET_NAME}`, '--yes', `--timeout=${stepTimeoutMs / 1_000}s`];
+    if (UNCHECKED_DATA.includes(world.system.name)) args.push('--accept-risk=data-copy-missing');
     args.push(...flags, ...(only ? [`--only=${only.map(({ name }) => name).join(',')}`] : []));
     recordEvent(world, `${label} starts: ${args.join(' ')}`);
     const startMs = world.nowMs;
@@ -300,9 +303,8 @@ export async function runRolloutScenario(
       await clock.sleep(Math.max(0, endMs - world.nowMs) + RECOVERY_MS);
       last = await runAgain();
     }
-    // Only its status shows whether a NiFi node has joined, so the operator must vouch for a good revision.
-    const needsOperator = world.system.name === 'nifi' && lacksStatusAccess(world, world.nowMs);
-    if (mustFinish && needsOperator && !hasSucceeded(last)) {
+    // Connections replace a status only if the operator accepts that risk.
+    if (mustFinish && lacksStatusAccess(world, world.nowMs) && !hasSucceeded(last)) {
       const flags = [...listFlagsToContinue(), '--accept-risk=status-unreadable'];
       last = await runCommand({ label: 'the rollout without a status', flags });
     }
