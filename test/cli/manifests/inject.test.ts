@@ -261,7 +261,8 @@ const ADVICE: readonly (readonly [string, string, RegExp, ...string[]])[] = [
   [
     'the safe way to install without the gate',
     'rabbitmq-operator.yaml',
-    /--on-delete.*quorum-probe rollout statefulset\/queue-server/,
+    /OnDelete.*quorum-probe rollout statefulset\/queue-server/,
+    '--on-delete',
   ],
   [
     'a ConfigMap that is not in the input',
@@ -299,10 +300,14 @@ test('a correct StatefulSet only gets advice on how to roll it out', () => {
   // The fixture lists only two of its five pods as servers, and its budget selects no pod.
   const text = readFixture('zookeeper-chart.yaml')
     .replace(/^( +)release-zookeeper-1:2888.*\n/m, '$&$1release-zookeeper-2:2888:3888::3\n')
-    .replace('  maxUnavailable: 1\n', '$&  selector: {}\n');
+    .replace('  maxUnavailable: 1\n', '$&  selector: {}\n')
+    .replace(
+      /^( +)image: .*bitnami\/zookeeper.*\n/m,
+      '$&$1volumeMounts: [{name: data, mountPath: /bitnami}]\n',
+    );
   const { report } = runInject(text, '--image=r/q:0.6.0');
   assert.equal(report.length, 2, report.join('\n'));
-  assert.match(report[1] ?? '', /--on-delete/);
+  assert.match(report[1] ?? '', /kubectl rollout status/);
 });
 
 /** Runs `inject --gate` on a StatefulSet that has these additional lines in its `spec`. */
@@ -363,7 +368,7 @@ test('neither changes nor removes a sidecar that inject did not add', () => {
 
 test('injecting with another profile replaces the existing sidecar and prints a warning', () => {
   const once = runInject(buildSet('image: apache/nifi:2.0.0'));
-  assert.doesNotMatch(once.report.join('\n'), /replaced/);
+  assert.doesNotMatch(once.report.join('\n'), /was replaced/);
   const twice = runInject(once.text, '--profile=zookeeper');
   assert.match(
     twice.report.join('\n'),
@@ -374,7 +379,7 @@ test('injecting with another profile replaces the existing sidecar and prints a 
     once.text.match(/name: quorum-probe$/gm)?.length,
   );
   assert.doesNotMatch(twice.text, /value: nifi$/m);
-  assert.doesNotMatch(runInject(once.text).report.join('\n'), /replaced/);
+  assert.doesNotMatch(runInject(once.text).report.join('\n'), /was replaced/);
 });
 
 test('keeps the profile when injecting again without --profile', () => {

@@ -224,7 +224,12 @@ test('a placeholder is traced to the variable that replaces it, whatever its nam
 
 test('--login-key adds one part to the derived ones, and the printed commands repeat it', () => {
   const server = buildServer('elasticsearch', { ...HTTPS, ELASTIC_PASSWORD: 'example-only' });
-  const { secrets, report } = inject([server], SECRET, '--login-key=password=mine/pw');
+  const { secrets, report } = inject(
+    [server],
+    SECRET,
+    '--on-delete',
+    '--login-key=password=mine/pw',
+  );
   assert.equal(secrets?.length, 3);
   assert.deepEqual(secrets.at(-1), {
     name: 'mine',

@@ -12,7 +12,7 @@ function describeFile(pod: object): string {
   const { messages } = injectIntoManifests(
     formatSet(MOUNTS, pod),
     'standard input',
-    readInjectArguments(['--set=members-file=/conf/zoo.cfg'], '1.2.3'),
+    readInjectArguments(['--on-delete', '--set=members-file=/conf/zoo.cfg'], '1.2.3'),
   );
   const message = messages.find(({ text }) => text.includes('the members file'));
   return message === undefined ? '' : `${message.level}: ${message.text}`;

@@ -95,13 +95,8 @@ test('--remove --on-delete leaves unrelated StatefulSets alone, and fails if it 
   assert.throws(() => runInject(unknown, ...UNINSTALL), /--statefulset=NAME/);
 });
 
-test('the warning about a rolling update applies only to a changed template', () => {
-  assert.match(getWarnings(THREE), /If the template has changed, Kubernetes replaces the pods/);
-});
-
-test('--remove warns that applying a manifest that was never injected restarts the pods', () => {
+test('--remove leaves a manifest that was never injected unchanged', () => {
   assert.equal(runInject(THREE, '--remove').text, THREE);
-  assert.match(getWarnings(THREE, '--remove'), /without waiting for the quorum/);
 });
 
 test('warns about input that is not a manifest, but not about a chart without a StatefulSet', () => {

@@ -138,7 +138,7 @@ test('--remove keeps a rule that the user added later, also in a List', () => {
 });
 
 test('an ordinary chart needs fewer than ten lines of messages', () => {
-  const chart = `${MEMBERS.replace('None,', 'None, publishNotReadyAddresses: true,').replace('zookeeper,', 'zookeeper, ports: [{name: client, containerPort: 2181}],')}---
+  const chart = `${MEMBERS.replace('None,', 'None, publishNotReadyAddresses: true,').replace('zookeeper,', 'zookeeper, ports: [{name: client, containerPort: 2181}], volumeMounts: [{name: data, mountPath: /data}],')}---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata: {name: zk}
