@@ -59,16 +59,16 @@ test("a denied list of Consul's voters is a check that was not made", async (t) 
     listMembers: () => listServers(t, undefined, 403),
     print: (line: string) => lines.push(line),
   };
-  assert.equal(
-    (await runRollout(scenario, ['--profile=consul', '--only=zookeeper-0'])).outcome,
-    'complete',
-  );
+  const args = ['--profile=consul', '--only=zookeeper-0'];
+  assert.deepEqual(await runRollout(scenario, args), { outcome: 'status-unreadable', evicted: [] });
+  const accepted = await runRollout(scenario, [...args, '--accept-risk=status-unreadable']);
+  assert.equal(accepted.outcome, 'complete');
   for (const expected of [
     /assumes that every server votes/,
     /operator:read/,
     /has not been tested with Consul/,
     /nothing changes for 30 s/,
-    /Not checked: .*which members vote/,
+    /status-unreadable: .*which members vote/,
   ])
     assert.match(lines.join('\n'), expected);
   assert.equal(

@@ -826,12 +826,12 @@ test("while the sidecars differ, only the checks that need no peer's report can 
   assert.deepEqual((await run({ election: CLOSED_PORT })).order, []);
 });
 
-test('a sidecar that cannot read its server vetoes only if nobody else can, although it has a login', async () => {
+test('a sidecar that cannot read its server is no obstacle if rollout can read it', async () => {
   const unread = leaveCheckUnknown('pending', 'denied', 'status-unreadable');
   const blind = HEALTHY.map((pod) => ({ ...pod, confirmation: 'not-asked' }) as const);
   for (const [pods, hasCredentials, code] of [
     [HEALTHY, true, 0],
-    [blind, false, 0],
+    [blind, false, 1],
     [blind, true, 1],
   ] as const) {
     const answer = answerWith({ 'confirmed-votes': unread }, { hasCredentials });

@@ -51,15 +51,16 @@ test('no member may stop while another one is partitioned', async () => {
 });
 
 function loadClusterWithHostNames(spec: object = {}): FakeCluster {
-  const value = ADDRESSES.map(
-    (_, at) => `server.${at}=zookeeper-${at}.zookeeper-headless:2888:3888`,
-  ).join(' ');
+  const addresses = ADDRESSES.slice(0, 3);
+  const value = addresses
+    .map((_, at) => `server.${at}=zookeeper-${at}.zookeeper-headless:2888:3888`)
+    .join(' ');
   const container = {
     name: 'zookeeper',
     image: 'zookeeper:3.9',
     env: [{ name: 'ZOO_SERVERS', value }],
   };
-  const pods = ADDRESSES.map((address, at) =>
+  const pods = addresses.map((address, at) =>
     pod(`zookeeper-${at}`, address, { spec: { containers: [container], ...spec } }),
   );
   return withObjects(loadHealthyCluster(), { pods });

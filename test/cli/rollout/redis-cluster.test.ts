@@ -285,7 +285,7 @@ const CASES: readonly [string, Setup, events: string, output: RegExp][] = [
   ],
   [
     'counts no voters without a login',
-    { replies: NO_LOGIN, args: ['--accept-risk=primary-not-moved', '--dry-run'] },
+    { replies: NO_LOGIN, args: ['--accept-risk=primary-not-moved,status-unreadable', '--dry-run'] },
     '',
     /6 of 6 members are connected; the voters are unknown/,
   ],

@@ -5,7 +5,7 @@ import { type TestContext, test } from 'node:test';
 import { elasticsearch } from '../../../src/profiles/elasticsearch.ts';
 import { kafkaKraft } from '../../../src/profiles/kafka-kraft.ts';
 import { rabbitmq } from '../../../src/profiles/rabbitmq.ts';
-import { listens } from '../../links/rows.ts';
+import { listens, row } from '../../links/rows.ts';
 import {
   readShardHealth,
   THREE_VOTERS,
@@ -166,16 +166,30 @@ test('a rollout relies on connections alone only if that risk is accepted', asyn
   });
 });
 
+/** Each node has dialed the distribution port of the nodes before it. */
+function listRabbitNodes(t: TestContext): FakeMember[] {
+  return ADDRESSES.map((address, own) => {
+    const connections = ADDRESSES.flatMap((peer, other) => {
+      if (other === own) return [];
+      return other < own
+        ? row(`${address}:${40000 + other}`, `${peer}:25672`)
+        : row(`${address}:25672`, `${peer}:${40000 + own}`);
+    });
+    const listeners = [4369, 5672, 25672].map((port) => listens(`*:${port}`));
+    return {
+      address,
+      reads: [writeProcFolder(t, [fileText([...listeners, ...connections]), fileText([])])],
+      spec: { containers: [{ name: 'rabbitmq', image: 'rabbitmq:3.10' }] },
+    };
+  });
+}
+
 for (const args of [[], ['--only=zookeeper-1'], ['--may-stop=zookeeper-1']]) {
-  test(`${['rollout', ...args].join(' ')} stops no RabbitMQ node until a person has checked the queues`, async () => {
+  test(`${['rollout', ...args].join(' ')} stops no RabbitMQ node until a person has checked the queues`, async (t) => {
+    const nodes = listRabbitNodes(t);
     const lines: string[] = [];
     const scenario: RolloutScenario = {
-      listMembers: () =>
-        ADDRESSES.map((address, ordinal) => ({
-          address,
-          reads: [join(CAPTURES, 'others/rabbitmq/healthy', String(ordinal))],
-          spec: { containers: [{ name: 'rabbitmq', image: 'rabbitmq:3.10' }] },
-        })),
+      listMembers: () => nodes,
       print: (line) => lines.push(line),
     };
     assert.deepEqual(await runRollout(scenario, args), {

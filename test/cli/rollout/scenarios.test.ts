@@ -250,13 +250,15 @@ test('a rollout replaces the only member whose election port is closed', async (
   assert.deepEqual(await runRollout(scenario), COMPLETE);
 });
 
-test('a rollout of a healthy Cassandra cluster finishes', async () => {
+test('a rollout of a healthy Cassandra cluster without a status finishes if that risk is accepted', async () => {
   const members = ADDRESSES.map((address, at) => ({
     address,
     reads: [join(CAPTURES, 'others/cassandra/healthy', String(at))],
     spec: { containers: [{ name: 'cassandra', image: 'cassandra:5' }] },
   }));
-  assert.deepEqual(await runRollout({ listMembers: () => members }), COMPLETE);
+  const scenario = { listMembers: () => members };
+  assert.deepEqual(await runRollout(scenario), { outcome: 'status-unreadable', evicted: [] });
+  assert.deepEqual(await runRollout(scenario, ['--accept-risk=status-unreadable']), COMPLETE);
 });
 
 test('a leader with leaderServes=no keeps its vote and is replaced last', async (t) => {

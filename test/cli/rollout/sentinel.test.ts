@@ -197,8 +197,15 @@ const CASES: readonly [
     false,
   ],
   [
-    'needs no login for pods with only a sentinel',
+    'refuses without a login for pods with only a sentinel',
     { wantsPassword: true, redisPort: null },
+    'status-unreadable',
+    [],
+    false,
+  ],
+  [
+    'has no risk for the data of pods with only a sentinel',
+    { wantsPassword: true, redisPort: null, args: ['--accept-risk=status-unreadable'] },
     'complete',
     [0, 1, 2],
     false,
