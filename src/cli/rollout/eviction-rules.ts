@@ -2,7 +2,7 @@
 import { blocksStop, isAboutData, joinReasons, type StopCheck } from '../../model/stop-checks.ts';
 import { describePartitions, describeUnconfirmedMembers } from '../../quorum/stop/vote-checks.ts';
 import { describeLostRedundancy, planHandover } from './data-plan.ts';
-import { findUncheckedData, findUnreadStatus } from './missing-evidence.ts';
+import { findUncheckedData } from './missing-evidence.ts';
 import {
   ACCEPT_UNREAD_STATUS,
   explainUnreadStatus,
@@ -40,7 +40,6 @@ export const VOTER_RULES: readonly EvictionRule[] = [
   refuseUnseenVoters,
   waitForRedundancy,
   ...DATA_RULES,
-  refuseUnreadStatus,
 ];
 
 /** Returns the step of the first rule that objects. */
@@ -119,11 +118,6 @@ function waitForHandover(candidate: Candidate): RolloutStep | null {
 
 function refuseUncheckedData({ state, selection, pod }: Candidate): RolloutStep | null {
   const refusal = findUncheckedData(state, selection, pod);
-  return refusal && refuse(refusal);
-}
-
-function refuseUnreadStatus({ state, selection }: Candidate): RolloutStep | null {
-  const refusal = findUnreadStatus(state, selection);
   return refusal && refuse(refusal);
 }
 

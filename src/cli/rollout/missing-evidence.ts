@@ -1,5 +1,4 @@
 /** Refuses a stop that has passed its checks only because some of them could not be made. */
-import { formatRefusalRemedy } from './refusal-remedies.ts';
 import { describeUnreadStatus, type Refusal } from './refusals.ts';
 import { isAccepted } from './risks.ts';
 import { isLeftOut, type RolloutPodSelection } from './selection.ts';
@@ -35,17 +34,17 @@ export function findUnreadStatus(
   );
   if (unread.length === 0) return null;
   const finding = describeUnreadStatus(unread);
-  const fix = unread[0]?.accessProblem?.fix ?? formatRefusalRemedy(risk);
+  const fix = unread[0]?.accessProblem?.fix;
   return {
     risk,
     text: [
       `A member may be hung or still syncing, because ${finding}.`,
-      fix,
+      fix ?? [],
       advice.withoutStatus ?? [],
     ]
       .flat()
       .join(' '),
-    // If other servers answer, these may still be starting.
-    ...(unread.length < awaited.length && { condition: finding }),
+    // The status may return if the same options work for another server, or have worked before.
+    ...((fix === undefined || unread.length < awaited.length) && { condition: finding }),
   };
 }

@@ -6,6 +6,7 @@ import { assessStop } from '../../quorum/stop/assess-stop.ts';
 import { findAccessRefusal } from './access-refusal.ts';
 import { describeLostRedundancy, findDataRefusal, planHandover } from './data-plan.ts';
 import { applyRules, type Candidate, DATA_RULES, VOTER_RULES } from './eviction-rules.ts';
+import { findUnreadStatus } from './missing-evidence.ts';
 import {
   explainElectionRisk,
   explainUnreadStatus,
@@ -32,7 +33,21 @@ export function chooseNextStep(state: RolloutState, selection: RolloutPodSelecti
   if (refusal !== null) return refuse(refusal);
   const step = chooseStepForPods(state, selection, pending);
   const hopeless = step.kind === 'wait' ? findAccessRefusal(state, selection, pending[0]) : null;
-  return hopeless === null ? (waitForLostSource(state, selection, step) ?? step) : refuse(hopeless);
+  if (hopeless !== null) return refuse(hopeless);
+  return (
+    waitForLostSource(state, selection, step) ?? refuseUnreadStatus(state, selection, step) ?? step
+  );
+}
+
+/** The repair of a member without a vote has no checks, and relies on no other member. */
+function refuseUnreadStatus(
+  state: RolloutState,
+  selection: RolloutPodSelection,
+  step: RolloutStep,
+): RolloutStep | null {
+  const refusal =
+    actsOnPod(step) && step.checks !== null ? findUnreadStatus(state, selection) : null;
+  return refusal && refuse(refusal);
 }
 
 /** A member that is down has nothing to lose, so no earlier failure delays its replacement. */
