@@ -61,6 +61,10 @@ rules:
   - apiGroups: [""]
     resources: [resourcequotas]
     verbs: [list]
+  # A pod whose claim is being deleted loses its data when it is evicted.
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    verbs: [list]
   # The rollout records its progress in an annotation, which keeps two Jobs from evicting at once.
   - apiGroups: [apps]
     resources: [statefulsets]

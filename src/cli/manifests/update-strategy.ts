@@ -1,6 +1,7 @@
 import { UsageError } from '../../config/usage-error.ts';
 import { formatLoginKeys } from '../../model/login-key.ts';
 import { formatStatefulSetTarget } from '../../util/pure/shell.ts';
+import { isManagedByFlux } from '../kubernetes/field-manager.ts';
 import type { StatefulSetObject } from '../kubernetes/objects.ts';
 import {
   formatStrategyPatchCommand,
@@ -93,7 +94,9 @@ export function listUpdateStrategyInstructions(
   return [
     switchesToOnDelete && {
       level: 'note',
-      text: 'if you update it with server-side apply, first run',
+      text: isManagedByFlux(after)
+        ? 'Flux undoes an earlier patch, so first push the manifest, and then run'
+        : 'with server-side apply, first run this patch (for Flux, see deploy/RECIPES.md)',
       command: formatStrategyPatchCommand(after, ON_DELETE),
       isNextStep: true,
     },

@@ -18,6 +18,10 @@ export function describeMemberRoleOrState(pod: RolloutPod): string {
   return isVoter ? 'voter' : 'non-voter';
 }
 
+/** A GitOps tool applies a commit only at its next sync, and the user may take this success for the installation. */
+const NO_SIDECAR_NOTE =
+  'No pod has the quorum-probe sidecar. If you are installing it, the cluster does not have the new pod template yet, so keep OnDelete and run rollout again after the sync.';
+
 export function formatPlan(
   state: RolloutState,
   selection: RolloutPodSelection,
@@ -30,6 +34,9 @@ export function formatPlan(
       : 'These pods will be evicted one at a time, with a quorum check before each:';
   return [
     heading,
+    ...(pending.length === 0 && state.pods.every(({ sidecar }) => sidecar === null)
+      ? [NO_SIDECAR_NOTE]
+      : []),
     ...pending.map(
       (pod, index) =>
         `  ${index + 1}. ${pod.name} (${describeMemberRoleOrState(pod)})${describePlannedHandover(state, selection, pod)}`,

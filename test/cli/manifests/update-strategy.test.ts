@@ -87,8 +87,9 @@ test('an unknown strategy needs --on-delete', () => {
 
 test("the patch names Flux's field manager only if Flux manages the StatefulSet", () => {
   const managed = SET.replace('prod}', 'prod, labels: {kustomize.toolkit.fluxcd.io/name: a}}');
-  assert.match(runInject(managed, '--on-delete').report.join(), /--field-manager/);
+  assert.match(runInject(managed, '--on-delete').report.join(), /first push .*--field-manager/);
   assert.doesNotMatch(runInject(SET, '--on-delete').report.join(), /--field-manager/);
+  assert.match(runInject(SET, '--on-delete').report.join(), /for Flux, see/);
 });
 
 test('--remove recommends kubectl replace for a live object', () => {

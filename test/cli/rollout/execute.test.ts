@@ -839,6 +839,17 @@ test('a sidecar that cannot read its server is no obstacle if rollout can read i
   }
 });
 
+test('a rollout with nothing to replace says so if no pod has the sidecar', async () => {
+  const run = (sidecar: RolloutPod['sidecar']) =>
+    simulate({ pods: HEALTHY.map((pod) => ({ ...pod, isOutdated: false, sidecar })) });
+  assert.match((await run(null)).output.join('\n'), /No pod has the quorum-probe sidecar/);
+  assert.doesNotMatch(
+    (await run({ image: 'quorum-probe', settings: '' })).output.join('\n'),
+    /No pod has/,
+  );
+  assert.doesNotMatch((await simulate({ pods: HEALTHY })).output.join('\n'), /No pod has/);
+});
+
 test('a sidecar that should answer but does not is an objection', async () => {
   const silent = answerWith({ sidecar: leaveCheckUnknown('pending', 'timeout') });
   assert.deepEqual((await simulate({ pods: HEALTHY, askSidecar: () => silent })).order, []);

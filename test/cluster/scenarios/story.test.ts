@@ -112,7 +112,7 @@ async function runPrintedCommands({ shell }: Story, lines: readonly string[]): P
   let printed = '';
   for (const line of lines) {
     // The README tells the reader to use their own image.
-    const command = line.replace(/--image \S+/, `--image ${IMAGES.probe}`);
+    const command = line.replace(/--image \S+/, `--image ${IMAGES.probe}`).replace(/ &&$/, '');
     const { code, output } = await shell.attempt(command, 'y\n');
     console.log(`  $ ${command}\n${output.replace(/^/gm, '    ')}`);
     assert.equal(code, 0, output);
