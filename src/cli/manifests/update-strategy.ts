@@ -96,7 +96,7 @@ export function listUpdateStrategyInstructions(
       level: 'note',
       text: isManagedByFlux(after)
         ? 'Flux undoes an earlier patch, so first push the manifest, and then run'
-        : 'with server-side apply, first run this patch (for Flux, see deploy/RECIPES.md)',
+        : 'with server-side apply (for Flux, see deploy/RECIPES.md), first run',
       command: formatStrategyPatchCommand(after, ON_DELETE),
       isNextStep: true,
     },

@@ -140,7 +140,7 @@ test('works as a Helm post-renderer and shows its warnings', { skip: skipWithout
     writeFileSync(command, `#!/bin/sh\nexec '${process.execPath}' '${program}' "$@"\n`);
     chmodSync(command, 0o755);
     const chart = join(import.meta.dirname, '../../fixtures/chart');
-    const args = ['--gate', '--image=registry.example.com/quorum-probe:1'];
+    const args = ['--gate', '--rolling-update', '--image=registry.example.com/quorum-probe:1'];
     const { status, stdout, stderr } = spawnSync(
       'bash',
       [

@@ -136,7 +136,9 @@ clusterCase('whole', 'Helm installs the output of the post-renderer', async () =
   cpSync(join(deployFolder, '../test/fixtures/chart'), join(shell.folder, 'chart'), {
     recursive: true,
   });
-  const args = ['--gate', `--image=${IMAGES.probe}`].map((word) => `--post-renderer-args=${word}`);
+  const args = ['--gate', '--rolling-update', `--image=${IMAGES.probe}`].map(
+    (word) => `--post-renderer-args=${word}`,
+  );
   const install = 'helm upgrade --install zk chart --dry-run=server --post-renderer quorum-probe';
   const output = await shell.run(`${install} ${args.join(' ')}`);
   assert.match(output, /STATUS: pending-install/);
