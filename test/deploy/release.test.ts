@@ -86,7 +86,7 @@ test('a release publishes only what has passed the tests, and only its jobs that
   for (const [name] of writing) assert.ok(listNeeds(name).includes('test'), name);
 });
 
-test("inject accepts the kind workflow's manifests without a warning", () => {
+test("inject accepts the kind workflow's manifests, whose data is disposable", () => {
   const all = workflows.flatMap(({ content }) =>
     Object.values(content.jobs).flatMap((one) => one.steps),
   );
@@ -97,9 +97,10 @@ test("inject accepts the kind workflow's manifests without a warning", () => {
     '--gate',
     '--image=registry.example.com/quorum-probe:test',
   );
-  const [added = '', meshNote = '', nextStep = '', ...advice] = report;
+  const [added = '', meshNote = '', dataWarning = '', nextStep = '', ...advice] = report;
   assert.match(added, /added the quorum-probe sidecar next to zookeeper with profile zookeeper/);
   assert.match(meshNote, /^StatefulSet zookeeper: an annotation takes port 4888 out of the mesh/);
+  assert.match(dataWarning, /no persistent volume/);
   assert.match(nextStep, /kubectl rollout status/);
   assert.deepEqual(advice, []);
 });

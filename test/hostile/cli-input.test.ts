@@ -10,7 +10,7 @@ import { buildProgram } from '../support/built-program.ts';
 import { IMAGE_FLAGS } from '../support/image-flags.ts';
 
 const built = buildProgram();
-const INJECT = ['inject', '-', '--rolling-update', '--image=example.test/probe:1'];
+const INJECT = ['inject', '-', '--image=example.test/probe:1'];
 const SCAN = ['scan', '--ensemble-size=3', '--input=-'];
 
 /** Runs the program with the heap limit of the image. */
