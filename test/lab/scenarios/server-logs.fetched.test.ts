@@ -1,38 +1,15 @@
-/** Counts the lines that a single real server logs because of a sidecar without settings. */
-import assert from 'node:assert/strict';
-import { readdir, readFile, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
-import { describe, it, type TestContext } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { getField } from '../../../src/util/pure/json-fields.ts';
-import { AGENT_PORT, stageAgent, startAgent } from '../harness/agent.ts';
-import { type Credentials, PASSWORD, writeCredentials } from '../harness/credentials.ts';
-import { createFabric } from '../harness/fabric.ts';
+/** Counts the log lines of the servers that are light enough to run all at once. */
+import { readFile, writeFile } from 'node:fs/promises';
+import { type Credentials, PASSWORD } from '../harness/credentials.ts';
 import { startInFabric } from '../harness/fabric-program.ts';
-import { createMembers, getMember, type Member } from '../harness/members.ts';
-import { checkRequirements, NEEDS, type Requirement } from '../harness/requirements.ts';
+import type { Member } from '../harness/members.ts';
+import { NEEDS } from '../harness/requirements.ts';
 import { type Place, runInPod, type System, waitUntil } from '../harness/system.ts';
 import { fetchConsul } from '../systems/consul/consul.ts';
 import { etcd, startEtcd } from '../systems/etcd/etcd.ts';
 import { defineCluster, defineSentinels } from '../systems/redis/redis.ts';
 import { defineZooKeeper, PORTS } from '../systems/zookeeper/zookeeper.ts';
-
-const MINUTE_MS = 60_000;
-/** A server has finished starting if it has logged nothing for this long. */
-const SILENCE_MS = 10_000;
-
-interface Case {
-  readonly title: string;
-  readonly needs: readonly Requirement[];
-  readonly define: (label: string, credentials: Credentials) => System | Promise<System>;
-  /** The port that the server opens last. */
-  readonly port: number;
-  /** Configures the running server, or starts its clients. */
-  readonly prepare?: (member: Member) => unknown;
-  readonly state: string;
-  /** The limits for the sidecar's first minute, and for its second one. */
-  readonly maxLines: readonly [number, number];
-}
+import { type Case, describeServerLogs } from './shared/server-logs.ts';
 
 const MNTR = '4lw.commands.whitelist=srvr,mntr,hash';
 
@@ -179,55 +156,4 @@ const CASES: readonly Case[] = [
   },
 ];
 
-async function readLogs({ directory }: Place): Promise<string[][]> {
-  const names = (await readdir(directory)).filter((name) => /(?<!^agent)\.log$/.test(name));
-  const texts = await Promise.all(names.map((name) => readFile(join(directory, name), 'utf8')));
-  return texts.map((text) => text.split('\n').slice(0, -1));
-}
-
-async function readLinesDuring(place: Place, durationMs: number): Promise<string[]> {
-  const before = await readLogs(place);
-  await sleep(durationMs);
-  return (await readLogs(place)).flatMap((lines, index) => lines.slice(before[index]?.length));
-}
-
-async function readReport(place: Place): Promise<unknown> {
-  const url = `http://127.0.0.1:${AGENT_PORT}/api/v1/report`;
-  return JSON.parse((await runInPod(place, ['curl', '--silent', url], 30)) ?? 'null');
-}
-
-async function measure(t: TestContext, label: string, one: Case): Promise<void> {
-  const system = await one.define(label, await writeCredentials(t, label, null));
-  const code = await stageAgent();
-  const fabric = await createFabric(label, 1);
-  t.after(() => fabric.remove());
-  const members = await createMembers({ ...system, label }, fabric, {
-    mesh: undefined,
-    startSidecar: ({ directory, pod }) => startAgent(code, directory, pod, []),
-  });
-  const member = getMember({ members }, 0);
-  await member.server.start();
-  const listener = new RegExp(`:${one.port.toString(16).padStart(4, '0')} 0+:0000 0A`, 'i');
-  await waitUntil('the server listens', async () => listener.test(await member.socketTables()));
-  await one.prepare?.(member);
-  await waitUntil(
-    'the server has finished starting',
-    async () => (await readLinesDuring(member, SILENCE_MS)).length === 0,
-  );
-  await member.agent.start();
-  const first = await readLinesDuring(member, MINUTE_MS);
-  // A command can fall on both ends of a whole minute.
-  const second = await readLinesDuring(member, MINUTE_MS - 500);
-  t.diagnostic(`${one.title}: ${first.length} lines in minute 1, ${second.length} in minute 2`);
-  const report = await readReport(member);
-  assert.equal(getField(report, 'asked', 'server', 'state'), one.state, JSON.stringify(report));
-  assert.ok(first.length <= one.maxLines[0], first.join('\n'));
-  assert.ok(second.length <= one.maxLines[1], second.join('\n'));
-}
-
-const skips = await Promise.all(CASES.map(({ needs }) => checkRequirements(needs)));
-
-describe('a sidecar without settings causes few log lines', { concurrency: true }, () => {
-  for (const [index, one] of CASES.entries())
-    it(one.title, { skip: skips[index] ?? false }, (t) => measure(t, `logs${index}`, one));
-});
+await describeServerLogs(CASES, CASES.length);
