@@ -55,7 +55,7 @@ test('the bootstrap rule stays active after DNS publishes the name', () => {
   assert.equal(zk.scan(30_000, ALONE, withOwnDnsAnswer(unpublished(30_000, 0))).ready, true);
   for (let nowMs = 31_000; nowMs < 10 * MINUTE; nowMs += 5_000) {
     const report = zk.scan(nowMs, ALONE, withOwnDnsAnswer(published(nowMs, A)));
-    assert.deepEqual([report.ready, report.bootstrap, report.verdict], [true, true, 'degraded']);
+    assert.deepEqual([report.ready, report.bootstrap, report.verdict], [true, true, 'broken']);
     assert.equal(getFinding(report, 'bootstrap-unpublished').certainty, 'confirmed');
   }
 });
@@ -128,10 +128,10 @@ test('the finding explains that the bootstrap rule does not apply if short host 
   assert.match(remedy, /quorumListenOnAllIPs=true/);
 });
 
-test('the member is degraded and the finding names the Service if serviceName refers to a missing Service', () => {
+test('the member is broken and the finding names the Service if serviceName refers to a missing Service', () => {
   const zk = startSidecar();
   const report = zk.scan(30_000, ALONE, withOwnDnsAnswer(unpublished(30_000, 0)));
-  assert.equal(report.verdict, 'degraded');
+  assert.equal(report.verdict, 'broken');
   const { cause, remedy } = getFinding(report, 'bootstrap-unpublished');
   assert.match(cause, /serviceName is zk\b/);
   assert.match(remedy, /kubectl get service/);
