@@ -33,7 +33,8 @@ export async function fetchPinnedFiles(
   }
   // Servers run under a uid of their own, which may not enter the user's cache.
   const copy = join(getWorkspace().directory, release);
-  await run('cp', ['--recursive', '--no-target-directory', directory, copy]);
+  // `--update` leaves the files alone that another server of this test is running.
+  await run('cp', ['--recursive', '--update', '--no-target-directory', directory, copy]);
   return [...pinned.keys()].map((name) => join(copy, name));
 }
 

@@ -22,7 +22,13 @@ const NATS = { needs: NEEDS.nats, port: 8222, needsPeers: true };
 
 const CASES: readonly Case[] = [
   { ...OPEN, ...SEARCH, title: 'Elasticsearch, open', define: fetchElasticsearch },
-  { ...OPEN, ...SEARCH, title: 'OpenSearch, open', define: () => fetchOpenSearch() },
+  {
+    ...OPEN,
+    ...SEARCH,
+    title: 'OpenSearch, open',
+    define: () => fetchOpenSearch(),
+    maxLines: [2, 0],
+  },
   {
     ...SECURED_SEARCH,
     title: 'Elasticsearch, TLS and password',
@@ -32,6 +38,8 @@ const CASES: readonly Case[] = [
     ...SECURED_SEARCH,
     title: 'OpenSearch, TLS and password',
     define: (_, credentials) => fetchSecuredOpenSearch(credentials),
+    // Each request causes a stack trace of about 70 lines.
+    maxLines: [240, 80],
   },
   { ...OPEN, ...CASSANDRA, title: 'Cassandra, open', define: () => fetchCassandra() },
   {

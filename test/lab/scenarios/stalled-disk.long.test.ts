@@ -42,16 +42,12 @@ function startWriter({ fabric }: Ensemble, { pod }: Member): void {
 /** Resolves to the time until a dry run of the member's stop has the expected result. */
 async function waitForStop(member: Member, isSafe: boolean): Promise<number> {
   const startMs = performance.now();
-  const url = `http://127.0.0.1:${AGENT_PORT}/stop-allowed`;
+  const url = `http://127.0.0.1:${AGENT_PORT}/stop-allowed?format=json`;
   await eventually({
     what: `the stop of ${member.pod.name} is ${isSafe ? '' : 'not '}safe`,
     withinMs: TIMEOUT_MS,
     check: async () => {
-      const text = await runInPod(
-        member,
-        ['curl', '-s', '-H', 'accept: application/json', url],
-        10,
-      );
+      const text = await runInPod(member, ['curl', '-s', url], 10);
       assert.equal(getField(JSON.parse(text ?? 'null'), 'safe'), isSafe, text ?? '');
       return true;
     },

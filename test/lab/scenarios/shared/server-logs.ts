@@ -15,6 +15,8 @@ import { type Place, runInPod, type System, waitUntil } from '../../harness/syst
 const MINUTE_MS = 60_000;
 /** A server has finished starting if it has logged nothing for this long. */
 const SILENCE_MS = 10_000;
+/** A single Elasticsearch node and a Kafka controller log these lines periodically, also without a sidecar. */
+const UNRELATED = /fully-formed single-node cluster|EventPerformanceMonitor/;
 
 export interface Case {
   readonly title: string;
@@ -36,7 +38,12 @@ export interface Case {
 async function readLogs({ directory }: Place): Promise<string[][]> {
   const names = (await readdir(directory)).filter((name) => /(?<!^agent)\.log$/.test(name));
   const texts = await Promise.all(names.map((name) => readFile(join(directory, name), 'utf8')));
-  return texts.map((text) => text.split('\n').slice(0, -1));
+  return texts.map((text) =>
+    text
+      .split('\n')
+      .slice(0, -1)
+      .filter((line) => !UNRELATED.test(line)),
+  );
 }
 
 async function readLinesDuring(place: Place, durationMs: number): Promise<string[]> {
