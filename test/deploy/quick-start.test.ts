@@ -171,7 +171,10 @@ test("the guide's recipe for Argo CD and Flux renders a sidecar that monitors", 
     return run('bash', ['-eo', 'pipefail', '-c', script.join('\n')], { cwd: folder });
   };
   const [recipe = ''] = readCodeBlocks('deploy/RECIPES.md', 'Argo CD and Flux', 'sh');
-  const [first, second] = [render(recipe), render(recipe.replace(' --on-delete', ''))];
+  const [first, second] = [
+    render(recipe),
+    render(recipe.replace('--on-delete', '--rolling-update')),
+  ];
   assert.match(first, /type: OnDelete/);
   assert.doesNotMatch(second, /type: OnDelete/);
   const set = getStatefulSet(parseManifestText(second));
