@@ -26,6 +26,10 @@ const VARIABLES = {
   ...ONE_HOUR,
 };
 
+/** These sidecars ask no source, watch no certificate and have no errors, so they lack these series. */
+const UNEXPORTED_METRICS =
+  /quorum_probe_(?:peer_probe_up|server_|proxy_answers|commits_stalled|certificate_|scan_errors)/;
+
 const skip = await checkRequirements(NEEDS.prometheus);
 
 describe('the alerts of a Prometheus that scrapes the agents of a meshed ensemble', {
@@ -112,7 +116,8 @@ describe('the alerts of a Prometheus that scrapes the agents of a meshed ensembl
           const expression = expandVariables(query, VARIABLES);
           const answer = await prometheus.query(expression);
           // An annotation has data only shortly after a change.
-          if (answer.length === 0 && query.of !== 'annotation') {
+          const mayBeEmpty = query.of === 'annotation' || UNEXPORTED_METRICS.test(expression);
+          if (answer.length === 0 && !mayBeEmpty) {
             empty.push(`${query.at}: ${expression}`);
           }
         }
