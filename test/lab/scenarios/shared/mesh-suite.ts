@@ -41,7 +41,13 @@ export function defineMeshSuite({ network, skip, mesh }: Suite): void {
 
     it('recognises the mesh and how it delivers', () => {
       for (const { report } of ensemble.watch.states) {
-        assert.deepEqual(report?.mesh, { kind: 'istio-sidecar', inbound: 'passthrough' });
+        assert.equal(report?.mesh.kind, 'istio-sidecar');
+        // The follower with the highest ID opens all of its connections, so it may have seen no delivery.
+        const hasInbound = report.links.some(({ direction }) => direction === 'inbound');
+        assert.match(
+          report.mesh.inbound,
+          hasInbound ? /^passthrough$/ : /^(?:passthrough|unknown)$/,
+        );
       }
     });
     it('detects a killed follower and its return', () => testKilledFollower(getContext()));
