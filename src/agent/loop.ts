@@ -3,6 +3,7 @@ import type { NonSocketHealthInputs } from '../model/observation.ts';
 import type { Report, ShutdownRequestStatus, Verdict } from '../model/report.ts';
 import type { Ensemble, EvaluationSettings, ScanSettings } from '../model/settings.ts';
 import type { Address, Socket } from '../model/socket.ts';
+import { buildClientFilter } from '../quorum/members/client-filter.ts';
 import type { PostScanActions } from '../quorum/post-scan-actions.ts';
 import {
   buildSocketPriorityFilter,
@@ -149,7 +150,10 @@ export function createAgent(
       ensemble: context.ensemble,
       missingMembersFile: deps.describeMissingMembersFile?.(),
     };
-    const rowFilter = buildSocketPriorityFilter(settings, context.names, evaluatorState);
+    const rowFilter = {
+      ...buildSocketPriorityFilter(settings, context.names, evaluatorState),
+      clients: buildClientFilter(settings, context),
+    };
     const observation = await pollSockets({
       context,
       rowFilter,

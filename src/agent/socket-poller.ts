@@ -10,6 +10,7 @@ import {
   type SocketRetentionFilter,
   type SocketTable,
 } from '../model/socket.ts';
+import { addConnectedPeers } from '../quorum/members/client-filter.ts';
 import {
   listNonEmptySocketTables,
   PROC_NET_TCP_FILES,
@@ -84,11 +85,17 @@ export async function scanPodSockets(
   const [nowMs, at, meter] = [clock(), deps.wallClock().toISOString(), deps.meter()];
   const { rowCap, sliceMs } = scan;
   const whole = reason !== 'tick';
-  const wanted = { files, rowFilter, watched: getWatchedPorts(profile), rowCap, whole };
+  const wanted = { files, watched: getWatchedPorts(profile), rowCap, whole };
+  const read = (filter: SocketRetentionFilter) =>
+    sockets.read({ ...wanted, rowFilter: filter }, { sliceMs, clock, pause, meter });
   let reading: SocketSourceResult | null = null;
   let error: string | null = null;
   try {
-    reading = await sockets.read(wanted, { sliceMs, clock, pause, meter });
+    reading = await read(rowFilter);
+    // A peer that this read has revealed may have lost its inbound connections among the clients.
+    const informed = learnPeers(rowFilter, profile, reading.table);
+    const hasNewPeer = informed.clients?.peers.size !== rowFilter.clients?.peers.size;
+    if (whole && reading.table.hasUnstoredClients && hasNewPeer) reading = await read(informed);
     error = validateTable(reading.table);
   } catch (cause) {
     error = getErrorMessage(cause);
@@ -111,6 +118,15 @@ export async function scanPodSockets(
     },
   };
   return { observation, moved: reading?.moved ?? false };
+}
+
+function learnPeers(
+  filter: SocketRetentionFilter,
+  profile: Profile,
+  table: SocketTable | null,
+): SocketRetentionFilter {
+  const { clients } = filter;
+  return clients ? { ...filter, clients: addConnectedPeers(clients, profile, table) } : filter;
 }
 
 export function summarizeSocketScan(table: SocketTable): ScanReport {
@@ -223,6 +239,7 @@ export function createSocketPoller(
   let files = PROC_NET_TCP_FILES;
   let counters = readKernelTcpCounters(procRoot);
   let costsMs: readonly number[] = [0];
+  let table: SocketTable | null = null;
   let wasFullScan = true;
   let evaluatedMs = 0;
   let nextRefreshMs = 0;
@@ -270,8 +287,10 @@ export function createSocketPoller(
       last = { atMs: clock(), fingerprint, moved: false };
       if (deps.isLiveProc) files = listNonEmptySocketTables(procRoot);
     }
-    const request = { profile, scan, reason, counters, files, ...before };
+    const rowFilter = learnPeers(before.rowFilter, profile, table);
+    const request = { profile, scan, reason, counters, files, ...before, rowFilter };
     const { observation, moved } = await scanPodSockets(deps, request);
+    table = observation.table;
     last.moved ||= moved;
     const isLarge = (observation.table?.connections.length ?? 0) >= MANY_CONNECTIONS;
     nextRefreshMs = isLarge ? observation.nowMs + MANY_CONNECTIONS_REFRESH_MS : 0;

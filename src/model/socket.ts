@@ -186,6 +186,8 @@ export interface SocketTable {
    * because there were too many.
    */
   readonly captureCrowd: boolean;
+  /** True if some clients on the members' ports or on the proxy's ports were only counted. */
+  readonly hasUnstoredClients?: boolean;
   /**
    * A sample of the member-to-member connections that were too short-lived for a scan to see. The
    * sample covers the last minute and requires netlink.
@@ -199,6 +201,27 @@ export interface SocketRetentionFilter {
   readonly uids: ReadonlySet<number>;
   /** Matches the addresses of members and of the mesh proxy. Null if the members' addresses are unknown. */
   readonly isMember: ((address: Address) => boolean) | null;
+  /** Without it, every client on a port of the members or of the proxy is stored. */
+  readonly clients?: ClientFilter | undefined;
+}
+
+/** Tells the connections of possible clients from those of the peers. */
+export interface ClientFilter {
+  /** The ports that both members and clients use. */
+  readonly sharedPorts: ReadonlySet<number>;
+  /** The ports on which a mesh proxy accepts both. */
+  readonly proxyPorts: ReadonlySet<number>;
+  /** The addresses that are listed as members, or that the sockets have shown to be no clients. */
+  readonly peers: ReadonlySet<Address>;
+  readonly podAddresses: readonly Address[];
+  /** The number of members, or 0 if it is unknown. */
+  readonly size: number;
+}
+
+/** Returns true if the address is in this pod. Members that share a host have loopback addresses of their own. */
+export function isLocalSource(address: Address, podAddresses: readonly Address[]): boolean {
+  if (podAddresses.includes(address) || isMeshProxySourceAddress(address)) return true;
+  return isLoopback(address) && !podAddresses.some(isLoopback);
 }
 
 export const KEEP_ALL_SOCKETS: SocketRetentionFilter = { uids: new Set(), isMember: null };

@@ -26,11 +26,11 @@ import { createTcpStateCounts, isLoopback } from '../model/socket.ts';
 import { formatPrimaryFinding } from '../problems/finding-groups.ts';
 import { isOneShotScan } from '../quorum/conditions.ts';
 import {
-  getConnectionsByPortName,
   getPeerFacingSocket,
   getStallDurationMs,
   groupSocketsByPeer,
 } from '../quorum/connections/peer-connections.ts';
+import { listLinksWithoutClients } from '../quorum/connections/quorum-peers.ts';
 import { describeLocalVote } from '../quorum/ensemble/evaluate-ensemble.ts';
 import type { Evaluation } from '../quorum/evaluation.ts';
 import { evaluateCoordinatorHeartbeats } from '../quorum/local/coordinator-heartbeats.ts';
@@ -189,13 +189,12 @@ const MAX_ADDRESSES = 16;
 function reportPorts(evaluation: Evaluation): PortReport[] {
   const { table, sockets, settings } = evaluation;
   const isShared = sharesSocketTableWithPeers(evaluation);
+  const memberLinks = listLinksWithoutClients(evaluation);
   return settings.profile.ports.flatMap((spec) =>
     spec.ports.map((port): PortReport => {
       const listener = sockets.listeners.find((candidate) => candidate.port === port);
       const counts = table.ports.get(port);
-      const links = getConnectionsByPortName(sockets, spec.role).filter(
-        (link) => link.port === port,
-      );
+      const links = memberLinks.filter((link) => link.role === spec.role && link.port === port);
       const open = links.filter(isLinkEstablished);
       // Use the port's totals for client ports, because the scan does not store individual client
       // connections.
@@ -250,8 +249,9 @@ const MAX_LINKS = 200;
  * Lists the connections with other members. Failing connections come first, so that they are kept
  * if the list is truncated.
  */
-function reportLinks({ sockets, members, history }: Evaluation): Report['links'] {
-  return sockets.links
+function reportLinks(evaluation: Evaluation): Report['links'] {
+  const { members, history } = evaluation;
+  return listLinksWithoutClients(evaluation)
     .toSorted((a, b) => Number(a.state === 'up') - Number(b.state === 'up'))
     .slice(0, MAX_LINKS)
     .map((link) => {

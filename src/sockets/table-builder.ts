@@ -8,6 +8,7 @@ import {
   type TcpState,
 } from '../model/socket.ts';
 import { createPerClientConnectionCounter } from './client-counter.ts';
+import { createClientSample } from './client-sample.ts';
 import { createConnectionStore } from './connection-store.ts';
 import { createListeningSocketStore } from './listener-store.ts';
 import type {
@@ -40,6 +41,7 @@ export function createSocketTableBuilder(options: SocketTableBuilderOptions) {
   const ports = createPortCounter([...watched.counted, ...watched.peer, ...watched.capture]);
   const listeners = createListeningSocketStore(rowCap, watched);
   const connections = createConnectionStore(rowCap, rowFilter);
+  const clients = rowFilter.clients && createClientSample(rowFilter.clients);
   const timeWaits = createSample(MAX_TIME_WAIT_ROWS);
   const attempts = createSample(MAX_PENDING_CONNECTS);
   const malformed: Record<string, number> = {};
@@ -72,6 +74,7 @@ export function createSocketTableBuilder(options: SocketTableBuilderOptions) {
     if (!onPeerPort && local !== MESH_REDIRECT_PORT && remote !== MESH_REDIRECT_PORT)
       return 'counted';
     if (row.state === 'time_wait') return onPeerPort ? timeWaits.offer(row) : 'counted';
+    if (clients?.admit(row) === false) return 'counted';
     return onPeerPort ? connections.offerPeerRow(row) : connections.offerCaptureRow(row);
   }
 
@@ -88,6 +91,7 @@ export function createSocketTableBuilder(options: SocketTableBuilderOptions) {
       malformed,
       duplicates,
       captureCrowd: connections.isCaptureFlooded(),
+      ...(clients?.hasDropped() && { hasUnstoredClients: true }),
       coverage:
         connections.isTruncated() || listeners.isTruncated()
           ? { kind: 'truncated', listenersMissing: listeners.isTruncated() }

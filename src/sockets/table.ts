@@ -18,7 +18,7 @@ export interface SocketTableEntry {
   readonly state: TcpState;
   readonly localPort: number;
   readonly remotePort: number;
-  /** Hashes the remote address without allocating a string. */
+  /** Hashes the remote address without allocating a string. The kernel's readers end the hash with its last four bytes. */
   remoteHash(): number;
   /** Whether the local address is 127.0.0.6, from which a mesh proxy dials the application. */
   isPassthrough(): boolean;

@@ -23,6 +23,7 @@ import type { Profile } from '../../model/profile.ts';
 import { listServerHostNames, recordServerStatus } from '../../model/server-status.ts';
 import type { EvaluationSettings } from '../../model/settings.ts';
 import { isServerFaultUnconfirmed } from '../../quorum/local/server-faults.ts';
+import { buildClientFilter } from '../../quorum/members/client-filter.ts';
 import { listNamesToResolve } from '../../quorum/members/resolve-members.ts';
 import { buildSocketPriorityFilter, STATE_BEFORE_FIRST_SCAN } from '../../quorum/state.ts';
 import { assessMemberHealth } from '../../report/assess.ts';
@@ -79,7 +80,10 @@ export async function scanProcFilesystem(
       reason: 'start',
       counters: readKernelTcpCounters(source.root),
       files: PROC_NET_TCP_FILES,
-      rowFilter: buildSocketPriorityFilter(evaluation, names, STATE_BEFORE_FIRST_SCAN),
+      rowFilter: {
+        ...buildSocketPriorityFilter(evaluation, names, STATE_BEFORE_FIRST_SCAN),
+        clients: buildClientFilter(evaluation, { asked: NO_QUERY_RESULTS, names, podAddresses }),
+      },
       context: {
         ...EMPTY_NON_SOCKET_HEALTH_INPUTS,
         names,

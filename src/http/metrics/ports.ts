@@ -44,7 +44,7 @@ export const portMetrics: readonly MetricDefinition[] = [
   ),
   defineGauge(
     'quorum_probe_links',
-    'ESTABLISHED connections of the server, including stalled ones. A connection through a mesh proxy counts once.',
+    'ESTABLISHED connections of the server, including stalled ones. A connection through a mesh proxy counts once. On a port of the peers, known clients do not count.',
     defineSeriesPerPortAndState(
       'direction',
       DIRECTIONS,

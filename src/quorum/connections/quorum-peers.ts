@@ -151,6 +151,23 @@ function separateMemberLinks(
   return { links: links.filter(isKnown), clientLinks, ambiguousCount };
 }
 
+/** Lists the connections on all peer ports, except those that are known to come from clients. */
+export function listLinksWithoutClients(input: QuorumRuleInput): readonly Link[] {
+  const { sockets, settings, members, quorumPeers, hasServiceAddresses } = input;
+  const spec = getQuorumPort(settings.profile);
+  if (spec?.alsoUsedBy === undefined || hasServiceAddresses || quorumPeers.ambiguousCount > 0)
+    return sockets.links;
+  const clients = new Set(quorumPeers.clientLinks);
+  const dialled = new Set(
+    sockets.links.filter(({ direction }) => direction === 'outbound').map(({ peer }) => peer),
+  );
+  const isClient = (link: Link): boolean =>
+    link.peer === null
+      ? clients.has(link)
+      : !dialled.has(link.peer) && findMemberByAddress(members, link.peer) === undefined;
+  return sockets.links.filter((link) => link.role !== spec.role || !isClient(link));
+}
+
 /**
  * Returns true if the socket data includes the mesh proxy's inbound sockets, which show the real
  * peer addresses. Filtered `ss` or `netstat` output may omit them.

@@ -150,7 +150,14 @@ export function buildClusters(
   }));
 }
 
-const ORIGINAL_DESTINATION = { type: 'ORIGINAL_DST', lb_policy: 'CLUSTER_PROVIDED' };
+const ORIGINAL_DESTINATION = {
+  type: 'ORIGINAL_DST',
+  lb_policy: 'CLUSTER_PROVIDED',
+  // Istio lifts Envoy's limit of 1,024 connections for each cluster.
+  circuit_breakers: {
+    thresholds: [{ max_connections: 2 ** 32 - 1, max_pending_requests: 2 ** 32 - 1 }],
+  },
+};
 const FROM_127_0_0_6 = {
   ...ORIGINAL_DESTINATION,
   upstream_bind_config: { source_address: { address: '127.0.0.6', port_value: 0 } },
