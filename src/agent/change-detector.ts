@@ -45,9 +45,9 @@ export function createHealthInputChangeDetector(profile: Profile): HealthInputCh
   const peerPorts = listPeerPorts(profile);
   const heartbeats = profile.ports.flatMap(({ heartbeat }) => heartbeat ?? []);
   const fromMs = Math.max(MIN_SILENCE_MS, Math.min(...heartbeats.map(({ everyMs }) => everyMs)));
-  const untilMs = TIMEOUT_FACTOR * Math.max(...heartbeats.map(({ bearsMs }) => bearsMs));
-  const isSilent = ({ vitals }: Socket): boolean => {
-    const ageMs = vitals?.lastHeardMs ?? 0;
+  const untilMs = TIMEOUT_FACTOR * Math.max(...heartbeats.map(({ timeoutMs }) => timeoutMs));
+  const isSilent = ({ tcpInfo }: Socket): boolean => {
+    const ageMs = tcpInfo?.lastHeardMs ?? 0;
     return ageMs >= fromMs && ageMs < untilMs;
   };
   let previous: readonly unknown[] = [];

@@ -1,4 +1,4 @@
-import { listClientPorts, type Profile, type QuorumRule } from '../model/profile.ts';
+import type { Profile, QuorumRule } from '../model/profile.ts';
 import { profileSchema } from '../model/profile-schema.ts';
 import { parseYamlFile, withPasteHint } from './config-file.ts';
 import { upgradeProfile, upgradeProfileSyntax } from './upgrade-profile.ts';
@@ -18,13 +18,13 @@ function parseProfile(file: string, document: unknown): Profile {
       `${file}: ${issue === undefined ? 'the file is not a valid profile' : describeIssue(issue)}`,
     );
   }
-  const profile = upgradeProfile(parsed.data);
   try {
+    const profile = upgradeProfile(parsed.data);
     checkConsistency(profile);
+    return profile;
   } catch (error) {
     throw error instanceof UsageError ? new UsageError(`${file}: ${error.message}`) : error;
   }
-  return profile;
 }
 
 /**
@@ -88,11 +88,6 @@ function checkConsistency(profile: Profile): void {
     throw new UsageError(`ports: two entries have the role ${quote(twice)}; rename one`);
   validatePortOverrides(profile, new Map());
   checkStatus(profile, roles);
-  if (profile.ownWord !== null && listClientPorts(profile).length === 0) {
-    throw new UsageError(
-      `ownWord: ${profile.ownWord} is a status command that requires a client port; add a port whose links.kind is clients, or set ownWord to null`,
-    );
-  }
   for (const { field, role, shape } of listRulePorts(profile.quorum)) {
     const spec = profile.ports.find((candidate) => candidate.role === role);
     if (spec === undefined) {

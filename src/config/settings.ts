@@ -12,6 +12,7 @@ import { ONE_SHOT_SETTINGS } from '../model/settings.ts';
 import type { Socket } from '../model/socket.ts';
 import { isLoopback } from '../model/socket.ts';
 import { overridePorts, type PortOverride } from '../profiles/index.ts';
+import { SRVR_PROTOCOL } from '../profiles/zookeeper.ts';
 import { parsePodIdentity, resolveEnsemble } from './ensemble.ts';
 import {
   DEFAULT_QUERY_SOURCES,
@@ -321,7 +322,7 @@ function resolveListeners(settings: RawSettings): OptionValues<typeof SERVE_OPTI
  * srvr`, the value is ignored with a warning. An error would break stored manifests, which pass
  * `--ask srvr` for every system.
  */
-function resolveQueries(settings: RawSettings, { name, ownWord }: Profile) {
+function resolveQueries(settings: RawSettings, { name, status }: Profile) {
   const { alsoAsk, ...values } = parseOptions(settings, STATUS_QUERY_OPTIONS);
   // The servers behind another socket table do not listen on this host's loopback address.
   const isLive = isLocalProcfsPath(
@@ -330,7 +331,8 @@ function resolveQueries(settings: RawSettings, { name, ownWord }: Profile) {
   const given = [
     ...new Set([...(values.ask ?? (isLive ? DEFAULT_QUERY_SOURCES : [])), ...(alsoAsk ?? [])]),
   ];
-  if (ownWord !== null || !given.includes('srvr')) return { ...values, ask: given, ignored: [] };
+  if (status?.protocol === SRVR_PROTOCOL || !given.includes('srvr'))
+    return { ...values, ask: given, ignored: [] };
   const option = STATUS_QUERY_OPTIONS[values.ask?.includes('srvr') ? 'ask' : 'alsoAsk'];
   const why = `srvr is ignored, because ${name} servers do not support that status command`;
   return {

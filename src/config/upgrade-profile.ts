@@ -4,16 +4,18 @@
  */
 import type { LogSignature } from '../model/log-schema.ts';
 import type { Profile, ProfileFile, StatusQuery } from '../model/profile.ts';
-import { SRVR_PROTOCOL } from '../model/status-query-schema.ts';
 import { VOLUME_REPAIR_HINT } from '../problems/steps.ts';
 import type { RefusalCode } from '../problems/write-effects.ts';
 import { canShowStopRisk } from '../profiles/system.ts';
+import { SRVR_PROTOCOL } from '../profiles/zookeeper.ts';
 import { isRecord } from './config-file.ts';
+import { UsageError } from './usage-error.ts';
 
 /** Fills in the keys that other keys imply. */
-export function upgradeProfile(file: ProfileFile): Profile {
+export function upgradeProfile(stored: ProfileFile): Profile {
+  const { ownWord: _, ...file } = stored;
   const { advice, logs } = file;
-  const status = upgradeStatus(file);
+  const status = upgradeStatus(stored);
   const impliedCheck = canShowStopRisk(status) ? 'status' : 'vote';
   return {
     ...file,
@@ -27,7 +29,12 @@ export function upgradeProfile(file: ProfileFile): Profile {
 function upgradeStatus({ status, ownWord, ports }: ProfileFile): StatusQuery | undefined {
   if (status?.protocol === 'http') return { ...status, rules: status.rules.map(upgradeRefusal) };
   const client = ports.find(({ links }) => links.kind === 'clients');
-  if (status !== undefined || ownWord === null || client === undefined) return status;
+  if (status !== undefined || ownWord == null) return status;
+  if (client === undefined) {
+    throw new UsageError(
+      `ownWord: ${ownWord} is a status command that requires a client port; add a port whose links.kind is clients, or remove ownWord`,
+    );
+  }
   return { protocol: SRVR_PROTOCOL, port: client.role };
 }
 
@@ -73,7 +80,7 @@ export function upgradeProfileSyntax(profile: unknown): unknown {
     // leader-follower (`hub`) profiles, because the only such system at the time supported `srvr`.
     ...(isOld && isRecord(quorum) && quorum['kind'] === 'hub' ? { ownWord: 'srvr' } : {}),
     ...profile,
-    ...(Array.isArray(ports) ? { ports: ports.map(upgradeLegacyPort) } : {}),
+    ...(Array.isArray(ports) ? { ports: ports.map(upgradeLegacyPort).map(upgradeHeartbeat) } : {}),
     ...(isRecord(quorum) && quorum['kind'] === 'mesh'
       ? { quorum: { ...quorum, kind: 'pairwise' } }
       : {}),
@@ -87,4 +94,11 @@ function upgradeLegacyPort(port: unknown): unknown {
   const bothWays = BOTH_WAYS_BY_LEGACY_TOPOLOGY.get(kind);
   const shape = bothWays === undefined ? { kind } : { kind: 'pairwise', bothWays };
   return { ...rest, links: perPair === null ? shape : { ...shape, perPair } };
+}
+
+/** Files up to release 0.10.0 have the heartbeat's `timeoutMs` under the key `bearsMs`. */
+function upgradeHeartbeat(port: unknown): unknown {
+  if (!isRecord(port) || !isRecord(port['heartbeat'])) return port;
+  const { bearsMs, ...heartbeat } = port['heartbeat'];
+  return { ...port, heartbeat: { timeoutMs: bearsMs, ...heartbeat } };
 }

@@ -229,8 +229,8 @@ function pickTunnel(
   members: ReadonlySet<Address> | null,
 ): Socket | undefined {
   const isMember = ({ remote }: Socket): boolean => members?.has(remote.address) ?? false;
-  const measureGapMs = ({ vitals }: Socket): number =>
-    Math.abs((vitals?.lastHeardMs ?? 0) - (row.vitals?.lastHeardMs ?? 0));
+  const measureGapMs = ({ tcpInfo }: Socket): number =>
+    Math.abs((tcpInfo?.lastHeardMs ?? 0) - (row.tcpInfo?.lastHeardMs ?? 0));
   // If the server connects to a member's address, exclude the tunnels that lead to other members,
   // because they cannot carry this connection.
   return tunnels

@@ -120,9 +120,9 @@ export function extractServerSockets(
  * longer. The kernel counts a received FIN as one byte.
  */
 function isTestConnection(row: Socket, testedPorts: readonly number[]): boolean {
-  const { state, vitals } = row;
-  if (!vitals || !usesPort(row, testedPorts)) return false;
-  const bytes = (vitals.sentBytes ?? 0) + (vitals.receivedBytes ?? 0);
+  const { state, tcpInfo } = row;
+  if (!tcpInfo || !usesPort(row, testedPorts)) return false;
+  const bytes = (tcpInfo.sentBytes ?? 0) + (tcpInfo.receivedBytes ?? 0);
   return bytes === TEST_PAYLOAD.length + (state === 'close_wait' ? 1 : 0);
 }
 

@@ -90,7 +90,7 @@ export const MAX_RECENT_DATA_AGE_MS = 3_000;
  * false if the kernel's `tcp_info` statistics are unavailable, as with /proc/net/tcp.
  */
 export function hasReceivedDataRecently(row: Socket, withinMs = MAX_RECENT_DATA_AGE_MS): boolean {
-  const ageMs = row.state === 'established' ? (row.vitals?.lastHeardMs ?? null) : null;
+  const ageMs = row.state === 'established' ? (row.tcpInfo?.lastHeardMs ?? null) : null;
   return ageMs !== null && ageMs <= withinMs && detectTcpStall(row) === null;
 }
 

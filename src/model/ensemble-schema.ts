@@ -82,7 +82,7 @@ export const ensembleReportSchema = z
     "The health of the whole cluster, derived from the local member's connections and, with `--ask peers`, from the reports of the other members' sidecars.",
   );
 
-const sight = oneOf(['up', 'troubled', 'none', 'unknown']);
+const connectionState = oneOf(['up', 'troubled', 'none', 'unknown']);
 const pair = z.tuple([text, text]);
 
 const member = z.strictObject({
@@ -129,7 +129,7 @@ const link = z.strictObject({
   role: text.describe('The purpose of the port that the connection uses, such as `election`.'),
   between: pair.describe('The names of the members at the two ends of the connection.'),
   sight: z
-    .tuple([sight, sight])
+    .tuple([connectionState, connectionState])
     .describe(
       'The state of the connection as each of the two members reports it, in the order of `between`.',
     ),

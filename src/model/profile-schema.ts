@@ -68,11 +68,11 @@ const heartbeat = z.strictObject(
     everyMs: milliseconds.describe(
       'The longest interval between two messages from an idle, healthy peer, in milliseconds.',
     ),
-    bearsMs: milliseconds.describe(
+    timeoutMs: milliseconds.describe(
       'The timeout after which the system considers a silent peer dead, in milliseconds.',
     ),
   },
-  'must be null or a mapping such as {from: every-peer, everyMs: 1000, bearsMs: 10000}',
+  'must be null or a mapping such as {from: every-peer, everyMs: 1000, timeoutMs: 10000}',
 );
 
 const port = z.strictObject(
@@ -285,10 +285,9 @@ export const profileSchema = z
         ),
       advice,
       ownWord: defineEnum(['srvr'])
-        .nullable()
-        .default(null)
+        .nullish()
         .describe(
-          'Set this to srvr if the server supports --ask srvr on its client port. New profiles should use status instead.',
+          'srvr stands for a status query with that command on the client port. Use status instead.',
         ),
       status: statusQuerySchema
         .optional()

@@ -6,7 +6,7 @@ import type { Immutable } from './vocabulary.ts';
 /** The content of a valid profile file. The fields are documented in profile-schema.ts. */
 export type ProfileFile = Immutable<z.infer<typeof profileSchema>>;
 /** Describes a clustered system. */
-export interface Profile extends ProfileFile {
+export interface Profile extends Omit<ProfileFile, 'ownWord'> {
   readonly dataCheck: NonNullable<ProfileFile['dataCheck']>;
 }
 export type PortSpec = Profile['ports'][number];

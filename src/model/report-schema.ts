@@ -119,7 +119,7 @@ const ms = z.number().nonnegative();
 const nullableMs = ms.nullable();
 const nullableBytes = z.int().nonnegative().nullable();
 
-const vitals = z.strictObject({
+const tcpInfo = z.strictObject({
   lastHeardMs: nullableMs.describe(
     'Time since data was last received, or since the connection was opened.',
   ),
@@ -164,7 +164,7 @@ const link = z.strictObject({
   stalledMs: nullableMs.describe(
     'How long the connection has been unable to deliver data, in milliseconds; null if it is not stalled.',
   ),
-  vitals: vitals
+  vitals: tcpInfo
     .nullable()
     .describe(
       "The kernel's TCP statistics for the connection. A field is null if the kernel does not provide it. The object is null if the scan did not use netlink, the connection is not established, or a mesh proxy hides it.",

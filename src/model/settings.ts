@@ -50,7 +50,7 @@ export type Ensemble =
        * The heartbeat interval and timeout between members, if the server configuration in
        * `--members-file` sets them.
        */
-      readonly heartbeat?: Pick<Heartbeat, 'everyMs' | 'bearsMs'>;
+      readonly heartbeat?: Pick<Heartbeat, 'everyMs' | 'timeoutMs'>;
     }
   | { readonly kind: 'size'; readonly voters: number; readonly observers: number }
   | { readonly kind: 'unset' };

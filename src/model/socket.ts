@@ -127,7 +127,7 @@ export interface Socket {
    * The kernel's TCP statistics. Only netlink provides them, and only for connections that are
    * established or have just closed.
    */
-  readonly vitals?: TcpInfo;
+  readonly tcpInfo?: TcpInfo;
   /** Present for a listener on 0.0.0.0 whose port is not also open on `::`. Pasted listings do not provide it. */
   readonly isIPv4Wildcard?: true;
   /** Present for a listener, which has another inode after its server restarts. Pasted listings do not provide it. */

@@ -2,12 +2,6 @@ import * as z from 'zod';
 import { REFUSAL_CODES } from '../problems/write-effects.ts';
 import { SERVER_ROLES } from './vocabulary.ts';
 
-/**
- * The status protocol that uses the `srvr` command. It is the default for older custom profiles,
- * which set `ownWord: srvr` and have no `status` section.
- */
-export const SRVR_PROTOCOL = 'zookeeper';
-
 const text = z.string('must be a string').trim().min(1, 'must not be empty');
 
 const field = z

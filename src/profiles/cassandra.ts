@@ -18,7 +18,7 @@ export const cassandra: Profile = {
     definePort('client', [9042, 9142], 'native transport port', 'loopback', { tlsPorts: [9142] }),
     definePort('storage', [7000, 7001], 'storage port', 'loopback', {
       links: { kind: 'pairwise', bothWays: true, perPair: { least: 1, usual: 2 } },
-      heartbeat: { from: 'some-peer', everyMs: 1_000, bearsMs: 18_000 },
+      heartbeat: { from: 'some-peer', everyMs: 1_000, timeoutMs: 18_000 },
     }),
   ],
   quorum: { kind: 'gossip', port: 'storage' },
@@ -35,7 +35,6 @@ export const cassandra: Profile = {
     rolloutWithClientData:
       'The rollout waits until every other node is up, but it does not check replication factors, hints or repairs. Each node must keep its volume. Nodes in other StatefulSets are checked only if the status can be read.',
   },
-  ownWord: null,
   status: { protocol: 'cassandra', port: 'client' },
   ready:
     'the storage and native transport ports are open, and at least one peer responds if the node has any',

@@ -33,7 +33,6 @@ export const clickhouseKeeper: Profile = {
     withoutQuorum:
       'Keeper has no leader: it serves no client, and replicated tables of ClickHouse turn read-only.',
   },
-  ownWord: null,
   status: { protocol: 'clickhouse-keeper', port: 'client' },
   ready:
     'the server is the leader and is connected to a majority, or has a working connection to the leader',

@@ -37,7 +37,6 @@ export const consul: Profile = {
     rolloutWithoutStatus:
       'The rollout cannot see when a replaced server votes again either, which takes longer than server_stabilization_time (10 s by default). With ACLs, it needs a token with operator:read.',
   },
-  ownWord: null,
   status: {
     protocol: 'http',
     port: 'client',

@@ -94,7 +94,7 @@ export const elasticsearch: Profile = {
     definePort('http', [9200], 'HTTP port', 'loopback'),
     definePort('transport', [9300], 'transport port', 'loopback', {
       links: { kind: 'pairwise', bothWays: true, perPair: { least: 3, usual: 13 } },
-      heartbeat: { from: 'some-peer', everyMs: 1_000, bearsMs: 30_000 },
+      heartbeat: { from: 'some-peer', everyMs: 1_000, timeoutMs: 30_000 },
       alsoUsedBy: 'nodes that are not master-eligible, and remote clusters',
     }),
   ],
@@ -117,7 +117,6 @@ export const elasticsearch: Profile = {
     rolloutWithClientData:
       'The rollout does not require every shard to have a replica. A shard without one is unavailable while its node restarts, and is lost unless the node keeps its volume.',
   },
-  ownWord: null,
   status: {
     protocol: 'http',
     port: 'http',

@@ -20,7 +20,7 @@ export const etcd: Profile = {
     definePort('peer', [2380], 'peer port', 'loopback', {
       links: { kind: 'pairwise', bothWays: true, perPair: { least: 1, usual: 2 } },
       usesHttp: true,
-      heartbeat: { from: 'every-peer', everyMs: 1_667, bearsMs: 5_000 },
+      heartbeat: { from: 'every-peer', everyMs: 1_667, timeoutMs: 5_000 },
     }),
   ],
   quorum: { kind: 'pairwise', port: 'peer', voters: 'fixed' },
@@ -37,7 +37,6 @@ export const etcd: Profile = {
     recoveryGuide: GUIDES.etcdRecovery,
     withoutQuorum: 'etcd refuses writes and linearizable reads.',
   },
-  ownWord: null,
   status: {
     protocol: 'http',
     port: 'client',

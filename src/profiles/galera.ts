@@ -16,7 +16,7 @@ export const galera: Profile = {
     definePort('client', [3306], 'SQL port', 'wildcard'),
     definePort('group', [4567], 'group communication port', 'wildcard', {
       links: { kind: 'pairwise', bothWays: false, perPair: { least: 1, usual: 1 } },
-      heartbeat: { from: 'every-peer', everyMs: 1_000, bearsMs: 5_000 },
+      heartbeat: { from: 'every-peer', everyMs: 1_000, timeoutMs: 5_000 },
     }),
     definePort('state-transfer', [4444, 4568], 'state transfer port', 'wildcard', {
       listens: 'optional',
@@ -34,7 +34,6 @@ export const galera: Profile = {
     withoutQuorum:
       'Every Galera node becomes non-primary and refuses queries with "WSREP has not yet prepared node for application use".',
   },
-  ownWord: null,
   ready:
     'the node is connected to a majority of the nodes on the group communication port, and its SQL port is open',
   checkedAgainst: "real servers, Debian's 26.4 with MariaDB 10.11",

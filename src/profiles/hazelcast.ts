@@ -14,7 +14,7 @@ export const hazelcast: Profile = {
   ports: [
     definePort('member', [5701], 'member port', 'wildcard', {
       links: { kind: 'pairwise', bothWays: false, perPair: { least: 1, usual: 1 } },
-      heartbeat: { from: 'every-peer', everyMs: 5_000, bearsMs: 60_000 },
+      heartbeat: { from: 'every-peer', everyMs: 5_000, timeoutMs: 60_000 },
       alsoUsedBy: 'clients',
     }),
   ],
@@ -30,7 +30,6 @@ export const hazelcast: Profile = {
     rolloutWithClientData:
       'The rollout does not wait for the backups of partitions, so the next eviction can lose entries. Replace one pod at a time with --only POD, and continue only if /hazelcast/health/cluster-safe returns 200.',
   },
-  ownWord: null,
   ready: 'the member port is open, and at least one peer responds if the member has any',
   checkedAgainst: 'real servers, 5.7.0 from Maven Central',
 };

@@ -18,7 +18,7 @@ export const kafkaKraft: Profile = {
     definePort('controller', [9093], 'controller port', 'wildcard', {
       listens: 'voters',
       links: { kind: 'hub', perPair: { least: 1, usual: 1 } },
-      heartbeat: { from: 'some-peer', everyMs: 500, bearsMs: 2_000 },
+      heartbeat: { from: 'some-peer', everyMs: 500, timeoutMs: 2_000 },
       alsoUsedBy: 'brokers, and clients if it is a TLS listener',
     }),
   ],
@@ -35,7 +35,6 @@ export const kafkaKraft: Profile = {
     rolloutWithClientData:
       'The rollout does not wait for the partitions of a restarted broker to be in sync, so the next eviction can make partitions unavailable. Replace one pod at a time with --only POD, and continue only if kafka-topics.sh --bootstrap-server HOST:PORT --describe --under-replicated-partitions prints nothing.',
   },
-  ownWord: null,
   status: { protocol: 'kafka', port: 'controller' },
   ready:
     'the node is the active controller and is connected to a majority of the controllers, or has a working connection to the active controller',

@@ -16,7 +16,7 @@ export const nats: Profile = {
     definePort('client', [4222], 'client port', 'wildcard'),
     definePort('route', [6222], 'route port', 'wildcard', {
       links: { kind: 'pairwise', bothWays: false, perPair: { least: 1, usual: 4 } },
-      heartbeat: { from: 'some-peer', everyMs: 1_000, bearsMs: 12_000 },
+      heartbeat: { from: 'some-peer', everyMs: 1_000, timeoutMs: 12_000 },
     }),
   ],
   quorum: { kind: 'pairwise', port: 'route', voters: 'fixed' },
@@ -33,7 +33,6 @@ export const nats: Profile = {
     rolloutWithClientData:
       'The rollout does not wait for the replicas of streams, which have their own quorums. Replace one pod at a time with --only POD, and continue only if nats stream report shows that all replicas are current.',
   },
-  ownWord: null,
   status: {
     protocol: 'http',
     port: 8222,

@@ -15,7 +15,7 @@ export const nifi: Profile = {
     definePort('client', [8443, 8080], 'web port', 'loopback'),
     definePort('cluster', [11443], 'cluster protocol port', 'wildcard', {
       links: { kind: 'short-lived' },
-      heartbeat: { from: 'every-peer', everyMs: 5_000, bearsMs: 40_000 },
+      heartbeat: { from: 'every-peer', everyMs: 5_000, timeoutMs: 40_000 },
     }),
     definePort('load-balance', [6342], 'load balance port', 'wildcard', {
       listens: 'optional',
@@ -35,7 +35,6 @@ export const nifi: Profile = {
     rolloutWithClientData:
       'No other node has a copy of the FlowFiles in the queues of a node. Keep the repositories on persistent volumes, or offload each node before it is replaced.',
   },
-  ownWord: null,
   status: {
     protocol: 'http',
     // NiFi 2 runs its management server on this loopback port (`HealthClusterHttpHandler`).

@@ -16,7 +16,7 @@ export const rabbitmq: Profile = {
     definePort('client', [5672, 5671], 'AMQP port', 'wildcard'),
     definePort('distribution', [25672], 'inter-node port', 'wildcard', {
       links: { kind: 'pairwise', bothWays: false, perPair: { least: 1, usual: 1 } },
-      heartbeat: { from: 'every-peer', everyMs: 15_000, bearsMs: 60_000 },
+      heartbeat: { from: 'every-peer', everyMs: 15_000, timeoutMs: 60_000 },
     }),
     definePort('epmd', [4369], 'epmd port', 'wildcard', {
       listens: 'optional',
@@ -36,7 +36,6 @@ export const rabbitmq: Profile = {
     rolloutWithClientData:
       'The rollout does not wait for the replicas of queues and streams, which have their own quorums. Replace one pod at a time with --only POD, and run rabbitmq-queues check_if_node_is_quorum_critical in that pod first.',
   },
-  ownWord: null,
   ready:
     'the node is connected to a majority of the nodes on the inter-node port, and its AMQP port is open',
   checkedAgainst: "real servers, Debian's 3.10, `net_ticktime` 8",

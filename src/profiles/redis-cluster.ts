@@ -22,7 +22,7 @@ export const redisCluster: Profile = {
     definePort('client', [6379], 'client port', 'loopback'),
     definePort('bus', [16379], 'cluster bus port', 'loopback', {
       links: { kind: 'pairwise', bothWays: true, perPair: { least: 1, usual: 1 } },
-      heartbeat: { from: 'every-peer', everyMs: 7_500, bearsMs: 15_000 },
+      heartbeat: { from: 'every-peer', everyMs: 7_500, timeoutMs: 15_000 },
     }),
   ],
   quorum: { kind: 'pairwise', port: 'bus', voters: 'moving' },
@@ -42,7 +42,6 @@ export const redisCluster: Profile = {
     rejectedLogin: ACCEPT_NEW_PASSWORD,
     acceptWorkAgain: ACCEPT_WRITES_AGAIN,
   },
-  ownWord: null,
   status: { protocol: 'redis-cluster', port: 'client' },
   ready:
     'the node is connected in both directions to a majority of the masters, and its client port is open',

@@ -15,7 +15,7 @@ export const redisSentinel: Profile = {
   ports: [
     definePort('sentinel', [26379], 'sentinel port', 'wildcard', {
       links: { kind: 'pairwise', bothWays: true, perPair: { least: 1, usual: 1 } },
-      heartbeat: { from: 'every-peer', everyMs: 1_000, bearsMs: 30_000 },
+      heartbeat: { from: 'every-peer', everyMs: 1_000, timeoutMs: 30_000 },
       alsoUsedBy: 'clients',
     }),
     definePort('redis', [6379], 'Redis port', 'loopback', { listens: 'optional' }),
@@ -44,7 +44,6 @@ export const redisSentinel: Profile = {
       "The sentinels learn that address from the master. Behind a mesh proxy or NAT, set replica-announce-ip on each Redis server to its pod's own address or name.",
     acceptWorkAgain: ACCEPT_WRITES_AGAIN,
   },
-  ownWord: null,
   status: { protocol: 'redis-sentinel', port: 'sentinel' },
   ready: 'the sentinel is connected in both directions to a majority of all sentinels',
   rolloutCheckedAgainst: '7.0',

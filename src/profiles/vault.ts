@@ -34,7 +34,6 @@ export const vault: Profile = {
     recoveryGuide: GUIDES.vaultRecovery,
     withoutQuorum: 'Vault has no active node: every request that needs storage fails.',
   },
-  ownWord: null,
   status: {
     protocol: 'http',
     port: 'client',

@@ -2,6 +2,9 @@ import type { Profile } from '../model/profile.ts';
 import { GUIDES } from './recovery-guides.ts';
 import { definePort } from './system.ts';
 
+/** The status protocol that uses the command `srvr`, and for which `--ask srvr` means `--ask server`. */
+export const SRVR_PROTOCOL = 'zookeeper';
+
 /** The TLS handshake is inside the follower's retry loop (`Learner.connectToLeader`). */
 export const QUORUM_TLS_REMEDY =
   "Enable ZooKeeper's quorum TLS (sslQuorum=true), with which a follower retries the connection. A running ensemble must migrate in several rollouts, so follow deploy/RECIPES.md#in-istios-ambient-mode.";
@@ -26,7 +29,7 @@ export const zookeeper: Profile = {
     definePort('quorum', [2888], 'quorum port', 'pod', {
       listens: 'leader',
       links: { kind: 'hub', perPair: { least: 1, usual: 1 } },
-      heartbeat: { from: 'every-peer', everyMs: 1_000, bearsMs: 10_000 },
+      heartbeat: { from: 'every-peer', everyMs: 1_000, timeoutMs: 10_000 },
     }),
     definePort('election', [3888], 'election port', 'pod', {
       links: { kind: 'pairwise', bothWays: false, perPair: { least: 1, usual: 1 } },
@@ -52,8 +55,7 @@ export const zookeeper: Profile = {
     recoveryGuide: GUIDES.zookeeperRecovery,
     withoutQuorum: 'ZooKeeper serves no clients until a majority is back.',
   },
-  ownWord: 'srvr',
-  status: { protocol: 'zookeeper', port: 'client' },
+  status: { protocol: SRVR_PROTOCOL, port: 'client' },
   ready:
     'the member is the leader and is connected to a majority of the voters, or has a working connection to the leader, and its client port is open',
   rolloutCheckedAgainst: '3.9',

@@ -264,7 +264,7 @@ function reportLinks(evaluation: Evaluation): Report['links'] {
         unackedBytes,
         peer: peer === null ? null : (findMemberByAddress(members, peer)?.name ?? peer),
         stalledMs: state === 'stalled' ? getStallDurationMs(link, history) : null,
-        vitals: getPeerFacingSocket(link)?.vitals ?? null,
+        vitals: getPeerFacingSocket(link)?.tcpInfo ?? null,
       };
     });
 }
@@ -275,12 +275,12 @@ function reportPeers(evaluation: Evaluation): PeerReport[] {
   return evaluation.peers.map((peer) => {
     const total = evaluation.traffic.get(peer.name)?.total;
     if (total === undefined) return { ...peer, vitals: null };
-    const vitals = peer.addresses
+    const samples = peer.addresses
       .flatMap((address) => rows.get(address) ?? [])
-      .flatMap((row) => row.vitals ?? []);
-    const heardMs = vitals.flatMap(({ lastHeardMs }) => lastHeardMs ?? []);
+      .flatMap((row) => row.tcpInfo ?? []);
+    const heardMs = samples.flatMap(({ lastHeardMs }) => lastHeardMs ?? []);
     const lastHeardMs = heardMs.length === 0 ? null : Math.min(...heardMs);
-    const heard = vitals.find((one) => lastHeardMs !== null && one.lastHeardMs === lastHeardMs);
+    const heard = samples.find((one) => lastHeardMs !== null && one.lastHeardMs === lastHeardMs);
     const rttMs = heard?.rttMs ?? null;
     const { sentBytes, receivedBytes, retransmittedBytes } = total;
     const exchanged = { sentBytes, receivedBytes, retransmittedBytes };

@@ -123,7 +123,7 @@ function readSocket(position: RowPosition, integers: IntegerReader): Socket {
     // Keep the TCP statistics of closed sockets too, because the kernel's notification about a
     // closed socket contains its final byte counts.
     ...((state === 'established' || state === 'close') && info !== null
-      ? { vitals: info.vitals }
+      ? { tcpInfo: info.tcpInfo }
       : {}),
     ...(state === 'listen' ? { acceptQueueLimit: integers.u32(bytes, at + 60) } : {}),
     ...(state === 'listen' && { inode: integers.u32(bytes, at + INODE_OFFSET) }),
@@ -199,7 +199,7 @@ interface ParsedTcpInfo {
    * (`icsk_probes_out`).
    */
   readonly unansweredProbes: number;
-  readonly vitals: TcpInfo;
+  readonly tcpInfo: TcpInfo;
 }
 
 /**
@@ -221,7 +221,7 @@ function readTcpInfo(
   return {
     retransmits: u8(bytes, at + 2), // tcpi_retransmits
     unansweredProbes: u8(bytes, at + 3), // tcpi_probes
-    vitals: {
+    tcpInfo: {
       lastHeardMs: word(52), // tcpi_last_data_recv
       lastSentMs: word(44), // tcpi_last_data_sent
       rttMs: toMillis(discardZero(word(68))), // tcpi_rtt

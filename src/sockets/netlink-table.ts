@@ -242,6 +242,6 @@ export function recordShortLivedConnections(
  */
 const FIN_BYTES = 1;
 
-function hasTransferredData({ vitals }: Socket): boolean {
-  return (vitals?.sentBytes ?? 0) > 0 || (vitals?.receivedBytes ?? 0) > FIN_BYTES;
+function hasTransferredData({ tcpInfo }: Socket): boolean {
+  return (tcpInfo?.sentBytes ?? 0) > 0 || (tcpInfo?.receivedBytes ?? 0) > FIN_BYTES;
 }

@@ -3,7 +3,7 @@ import { type TestContext, test } from 'node:test';
 import type { Socket } from '../../src/model/socket.ts';
 import { openNetlinkSource } from '../../src/sockets/source.ts';
 import { member, PEERS, POD, row, unanswered } from '../links/rows.ts';
-import { VITALS } from '../links/vitals.ts';
+import { TCP_INFO } from '../links/tcp-info.ts';
 import { fakeNetlink, respondWithSockets } from '../sockets/fake-kernel.ts';
 import { type AgentHarness, createAgentHarness } from './harness.ts';
 import { createFakeProcDirectory } from './pod.ts';
@@ -214,7 +214,7 @@ test('full scans stay within their CPU budget under connection churn', async (t)
 });
 
 function withLastReceivedMs(socket: Socket, lastHeardMs: number): Socket {
-  return { ...socket, vitals: { ...VITALS, lastHeardMs } };
+  return { ...socket, tcpInfo: { ...TCP_INFO, lastHeardMs } };
 }
 
 function getLastReceivedMs({ agent }: AgentHarness): number | null {

@@ -34,7 +34,7 @@ for (const name of ['zookeeper', 'rabbitmq', 'etcd'] as const) {
     const { listenEverywhere, memberList, keepalive } = advice;
     assert.deepEqual(read, {
       ...now,
-      ...(now.ownWord === null ? {} : { status }),
+      ...(name === 'zookeeper' ? { status } : {}),
       ready: read.ready,
       checkedAgainst: null,
       dataCheck: 'vote',
@@ -129,27 +129,28 @@ test('reports errors in the legacy profile format', () => {
 test('the published schema does not require fields that have a default', () => {
   const { advice, ...etcd } = PROFILES_WITH_LOGS.get('etcd') ?? assert.fail('no etcd');
   const { listenEverywhere, memberList, keepalive } = advice;
-  const { ownWord: _, checkedAgainst: __, ...least } = etcd;
+  const { checkedAgainst: _, ...least } = etcd;
   const file = { ...least, advice: { listenEverywhere, memberList, keepalive } };
   assert.equal(validate(file), true, JSON.stringify(validate.errors));
   assert.equal(readProfileFile('own.yaml', JSON.stringify(file)).checkedAgainst, null);
 });
 
-test('ownWord defaults to null', () => {
-  const text = ETCD.replace('ownWord: null\n', '');
-  assert.notEqual(text, ETCD);
-  assert.equal(readProfileFile('own.yaml', text).ownWord, null);
+test('reads the keys bearsMs and ownWord of earlier releases', () => {
+  const text = `${ETCD.replace('timeoutMs:', 'bearsMs:')}ownWord: null\n`;
+  assert.match(text, /bearsMs: 5000/);
+  assert.deepEqual(readProfileFile('own.yaml', text), readProfileFile('own.yaml', ETCD));
 });
 
 test('rejects ownWord in a profile without a client port', () => {
   const text = formatProfileYaml({
     ...(PROFILES_WITH_LOGS.get('rabbitmq') ?? assert.fail('no rabbitmq')),
-    ownWord: 'srvr',
-  }).replace('kind: clients', 'kind: short-lived');
+  })
+    .replace('kind: clients', 'kind: short-lived')
+    .concat('ownWord: srvr\n');
   assert.throws(
     () => readProfileFile('own.yaml', text),
     new UsageError(
-      'own.yaml: ownWord: srvr is a status command that requires a client port; add a port whose links.kind is clients, or set ownWord to null',
+      'own.yaml: ownWord: srvr is a status command that requires a client port; add a port whose links.kind is clients, or remove ownWord',
     ),
   );
 });
@@ -212,7 +213,7 @@ const REFUSALS: readonly (readonly [string, string | RegExp, string, string])[] 
     'perPair: null',
     'ports[1].links.perPair: must be a mapping of connection counts, such as {least: 1, usual: 1}',
   ],
-  [ETCD, 'ownWord: null', 'ownWord: ruok', 'ownWord: must be one of: srvr'],
+  [ETCD, 'name: etcd', 'name: etcd\nownWord: ruok', 'ownWord: must be one of: srvr'],
   [ETCD, 'least: 1', 'least: 0', 'ports[1].links.perPair.least: must be at least 1'],
   [
     ETCD,

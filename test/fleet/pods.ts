@@ -4,7 +4,7 @@ import { createMetricsRenderer, METRICS } from '../../src/http/metrics.ts';
 import type { SidecarCounters } from '../../src/model/agent-view.ts';
 import type { Report } from '../../src/model/report.ts';
 import { FINDING_CODES, type FindingCode } from '../../src/problems/findings.ts';
-import { createResponses, ENVOY, VITALS } from '../http/metrics/sample-sources.ts';
+import { createResponses, ENVOY, TCP_INFO } from '../http/metrics/sample-sources.ts';
 import {
   BUILD,
   createCheck,
@@ -122,7 +122,7 @@ function buildReport(state: PodState, { nowSeconds }: IncreasingMetricValues): R
       addresses: [],
       status: isLeader ? (index < (margin ?? 1) + 1 ? 'linked' : 'missing') : 'unknown',
       reach: 'unknown',
-      vitals: VITALS,
+      vitals: TCP_INFO,
     })),
     asked: {
       ...createResponses(isLeader ? 'leader' : 'follower', peers),

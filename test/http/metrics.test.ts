@@ -9,7 +9,7 @@ import { zookeeper } from '../../src/profiles/zookeeper.ts';
 import { listCheckNames } from '../../src/report/checks.ts';
 import { skipWithout, toolPath } from '../support/tools.ts';
 import { formatSeriesKey, parseExposition, type Series } from './metrics/parse.ts';
-import { createResponses, VITALS } from './metrics/sample-sources.ts';
+import { createResponses, TCP_INFO } from './metrics/sample-sources.ts';
 import { connectRawClient, formatRequest, type RawClient } from './raw-client.ts';
 import {
   createBlankReport,
@@ -107,7 +107,7 @@ async function scrapeFollower(
       listener: listener && port.role !== 'quorum' ? { ...listener, acceptQueueLimit: 50 } : null,
       links: { ...links, expected: port.role === 'client' ? null : 1 },
     })),
-    peers: leader.peers.map((peer) => ({ ...peer, vitals: VITALS })),
+    peers: leader.peers.map((peer) => ({ ...peer, vitals: TCP_INFO })),
     asked,
   });
   const ports = zookeeper.ports.flatMap(({ role, ports }) => ports.map((port) => ({ port, role })));

@@ -22,7 +22,7 @@ import {
   unanswered,
   withoutUids,
 } from './rows.ts';
-import { withVitals } from './vitals.ts';
+import { withTcpInfo } from './tcp-info.ts';
 
 const [PEER, OTHER] = PEERS;
 
@@ -563,7 +563,7 @@ test("the sidecars' test connections are neither links nor foreign sockets", () 
     row(`${POD}:3888`, `${OTHER}:40003`),
   ]);
   const sockets = extractSockets(
-    withVitals(table, ({ local, remote }) => {
+    withTcpInfo(table, ({ local, remote }) => {
       if (remote.address === PEER) return {};
       return local.port === 3888
         ? { sentBytes: 0, receivedBytes: 7 }

@@ -10,7 +10,7 @@ import type { Socket, SocketTable } from '../../src/model/socket.ts';
 import { etcd } from '../../src/profiles/etcd.ts';
 import { redisCluster } from '../../src/profiles/redis-cluster.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import { withVitals } from '../links/vitals.ts';
+import { withTcpInfo } from '../links/tcp-info.ts';
 import { CAPTURES } from '../support/captures.ts';
 import { listByAddress, listCodes, readCapturedTable, scanOnce, startScans } from './scans.ts';
 
@@ -66,7 +66,7 @@ const isTunnel = ({ local, remote }: Socket) => local.port === 15_008 || remote.
 
 test('a tunnel that carries only its own pings causes no alarm', async () => {
   const reports = await replay('healthy-two-tunnels', 'coord-0', (table, second) =>
-    withVitals(table, (row) => ({
+    withTcpInfo(table, (row) => ({
       lastHeardMs: second > 20 && isTunnel(row) ? (second % 10) * 1_000 : 0,
     })),
   );
@@ -76,7 +76,7 @@ test('a tunnel that carries only its own pings causes no alarm', async () => {
 test('traffic in the tunnel does not hide a silent peer, in either direction', async () => {
   for (const pod of ['zk-0', 'zk-2']) {
     const reports = await replay('healthy', pod, (table, second) =>
-      withVitals(table, (row) => ({
+      withTcpInfo(table, (row) => ({
         lastHeardMs: isTunnel(row) ? 0 : Math.max(0, second - 20) * 1_000,
       })),
     );

@@ -26,7 +26,7 @@ import {
   row,
   unanswered,
 } from '../links/rows.ts';
-import { withVitals } from '../links/vitals.ts';
+import { withTcpInfo } from '../links/tcp-info.ts';
 import {
   admin,
   createEnvoyEvidence,
@@ -180,7 +180,7 @@ function unreadable(): Report {
 function silentLeader(): Report {
   const scans = startScans();
   const scanWith = (nowMs: number, heardMs: number): Report => {
-    const table = withVitals(buildTable(LEARNER), () => ({ lastHeardMs: nowMs - heardMs }));
+    const table = withTcpInfo(buildTable(LEARNER), () => ({ lastHeardMs: nowMs - heardMs }));
     return scans.scan(nowMs, LEARNER, { table });
   };
   for (let nowMs = 0; nowMs < 10_000; nowMs += 500) scanWith(nowMs, nowMs);
@@ -195,7 +195,7 @@ function scanWithTraffic(
   const scans = startScans();
   const scanWith = (second: number): Report => {
     const sent = { sentSegments: second * 20, sentBytes: second * 20 * 1_448 };
-    const table = withVitals(buildTable(LEADER), () => ({ ...sent, ...getTcpInfo({ second }) }));
+    const table = withTcpInfo(buildTable(LEADER), () => ({ ...sent, ...getTcpInfo({ second }) }));
     return scans.scan(second * 1_000, LEADER, { table });
   };
   for (let second = 0; second < 40; second += 1) scanWith(second);
@@ -377,12 +377,14 @@ const CASES: Readonly<Record<FindingCode, () => Report | Promise<Report>>> = {
   'cannot-join-leader': () => scanSockets(LOOKING, { asked: createSecondLeaderStep().asked ?? {} }),
   'file-descriptors-exhausted': () => {
     const rows = [listens('*:2181', 1001, 51), ...LEARNER.slice(1)];
-    return getLastReport(repeatScan(rows, 11, { table: withVitals(buildTable(rows), () => ({})) }));
+    return getLastReport(
+      repeatScan(rows, 11, { table: withTcpInfo(buildTable(rows), () => ({})) }),
+    );
   },
   'mtu-black-hole': () => {
     const rows = [...LOOKING, unanswered(row(`${POD}:40000`, `${PEER}:2888`), 4, 5_000)];
     return scanSockets(rows, {
-      table: withVitals(buildTable(rows), () => ({ sackedSegments: 1 })),
+      table: withTcpInfo(buildTable(rows), () => ({ sackedSegments: 1 })),
     });
   },
   'lossy-link': () =>

@@ -18,7 +18,7 @@ import {
   row,
   unanswered,
 } from '../links/rows.ts';
-import { withVitals } from '../links/vitals.ts';
+import { withTcpInfo } from '../links/tcp-info.ts';
 import { peers, silent } from '../quorum/asked-evidence.ts';
 import {
   AGENT,
@@ -247,7 +247,7 @@ test('a stuck accept queue means exhausted descriptors only while the server sti
   const rows = [listens('*:2181', APP, 51), ...LEARNER.slice(1)];
   const scanWith = (lastSentMs: number) =>
     getLastReport(
-      repeatScan(rows, 11, { table: withVitals(buildTable(rows), () => ({ lastSentMs })) }),
+      repeatScan(rows, 11, { table: withTcpInfo(buildTable(rows), () => ({ lastSentMs })) }),
     );
   assert.deepEqual([500, 11_000].map(scanWith).map(getFirstCode), [
     'file-descriptors-exhausted',
@@ -393,7 +393,7 @@ test('an etcd member that has accepted no client yet is not out of descriptors',
   const client = row(`${POD}:2379`, '10.9.9.9:1');
   const isReported = (socket: Socket): boolean => {
     const rows = [listens('*:2379', APP, 5), listens('*:2380'), ...links, socket];
-    const table = withVitals(buildTable(rows, 4_096, etcd), () => ({}));
+    const table = withTcpInfo(buildTable(rows, 4_096, etcd), () => ({}));
     return listCodes(getLastReport(repeatScan(rows, 11, { table }), { profile: etcd })).includes(
       'file-descriptors-exhausted',
     );

@@ -12,7 +12,7 @@ import {
   row,
   unanswered,
 } from '../links/rows.ts';
-import { withVitals } from '../links/vitals.ts';
+import { withTcpInfo } from '../links/tcp-info.ts';
 import {
   createSizedEnsemble,
   getFinding,
@@ -36,7 +36,7 @@ function scanEverySecond(
 ): Report {
   let report: Report | null = null;
   for (let second = from; second <= to; second += 1) {
-    const table = withVitals(buildTable(rows), (one) => getTcpInfo(second, one));
+    const table = withTcpInfo(buildTable(rows), (one) => getTcpInfo(second, one));
     report = scans.scan(second * 1_000, rows, { table });
   }
   assert.ok(report !== null);
@@ -129,7 +129,7 @@ const LINK = row(`${POD}:40000`, `${PEER}:2888`);
 const STUCK = [...member(POD, 'other'), unanswered(LINK, 4, 20_000)];
 
 test('mtu-black-hole is reported if a full-size segment is lost but a later, smaller one is acknowledged', () => {
-  const table = withVitals(buildTable(STUCK), () => ({ sackedSegments: 1 }));
+  const table = withTcpInfo(buildTable(STUCK), () => ({ sackedSegments: 1 }));
   const report = scanOnce(table);
   const one = getFinding(report, 'mtu-black-hole');
   assert.equal(one.certainty, 'confirmed');
@@ -167,7 +167,7 @@ test('a stall is not an MTU black hole unless small packets get through', () => 
     ['stalled-link'],
   );
   const small = [...member(POD, 'other'), unanswered(LINK, 4, 44)];
-  const report = scanOnce(withVitals(buildTable(small), () => ({ sackedSegments: 1 })));
+  const report = scanOnce(withTcpInfo(buildTable(small), () => ({ sackedSegments: 1 })));
   assert.equal(listCodes(report).includes('mtu-black-hole'), false);
 });
 

@@ -6,7 +6,7 @@ import { zookeeper } from '../../src/profiles/zookeeper.ts';
 import { STATE_BEFORE_FIRST_SCAN } from '../../src/quorum/state.ts';
 import { assessMemberHealth } from '../../src/report/assess.ts';
 import { APP, buildTable, istioSidecar, listens, member, POD, row } from '../links/rows.ts';
-import { withVitals } from '../links/vitals.ts';
+import { withTcpInfo } from '../links/tcp-info.ts';
 import { observe } from '../quorum/observation.ts';
 import {
   AGENT,
@@ -51,7 +51,7 @@ test('a leader stays degraded when its server drops a silent follower', () => {
   const verdicts = Array.from({ length: 40 }, (_, second) => {
     const silentSeconds = Math.max(0, second - 20);
     const rows = LEADER.filter(({ remote }) => silentSeconds <= 7 || remote.address !== PEER);
-    const table = withVitals(buildTable(rows), ({ remote }) => {
+    const table = withTcpInfo(buildTable(rows), ({ remote }) => {
       const quiet = remote.address === PEER ? silentSeconds : 0;
       return { lastHeardMs: quiet * 1_000, receivedBytes: 1_000 * (1 + second - quiet) };
     });

@@ -35,9 +35,9 @@ function read(bytes: Uint8Array, littleEndian = true, sequence = SEQUENCE): Take
   return { piece, sockets, refused };
 }
 
-function withoutVitals(one: Socket | string): Socket | string {
+function withoutTcpInfo(one: Socket | string): Socket | string {
   if (typeof one === 'string') return one;
-  const { vitals: _vitals, kernelId: _id, ...rest } = one;
+  const { tcpInfo: _tcpInfo, kernelId: _id, ...rest } = one;
   return rest;
 }
 
@@ -79,7 +79,7 @@ test('sockets survive encoding and parsing in both byte orders', () => {
         doneMessage(writing),
       ]);
       const taken = read(bytes, littleEndian);
-      assert.deepEqual(taken.sockets.map(withoutVitals), sockets);
+      assert.deepEqual(taken.sockets.map(withoutTcpInfo), sockets);
       assert.deepEqual(taken.piece, { end: { kind: 'done' }, interrupted: false });
     }),
   );
@@ -92,7 +92,7 @@ test('mapped addresses are read as IPv4', () => {
     remote: { address: '::ffff:10.0.0.2', port: 40_000 },
   };
   const [one] = read(rowMessage(mapped, LITTLE)).sockets;
-  assert.deepEqual(withoutVitals(one ?? ''), row('10.0.0.1:2888', '10.0.0.2:40000'));
+  assert.deepEqual(withoutTcpInfo(one ?? ''), row('10.0.0.1:2888', '10.0.0.2:40000'));
 });
 
 const PIECES = recorded.exchanges.flatMap(({ pieces }) =>
@@ -198,24 +198,24 @@ test('a short tcp_info yields the fields that it contains', () => {
     assert.ok(one !== undefined && typeof one !== 'string');
     return one;
   };
-  assert.equal(of(0).vitals, undefined);
-  assert.equal(of(3).vitals, undefined);
+  assert.equal(of(0).tcpInfo, undefined);
+  assert.equal(of(3).tcpInfo, undefined);
   assert.equal(of(4).retransmits, 4);
-  assert.equal(of(4).vitals?.lastHeardMs, null);
-  assert.equal(of(104).vitals?.lastHeardMs, 0);
-  assert.equal(of(104).vitals?.sentBytes, null);
-  assert.equal(of(232).vitals?.sentBytes, 0);
-  assert.equal(of(232).vitals?.rttMs, null, 'not measured');
-  assert.equal(of(232, { ...link, state: 'syn_sent' }).vitals, undefined);
+  assert.equal(of(4).tcpInfo?.lastHeardMs, null);
+  assert.equal(of(104).tcpInfo?.lastHeardMs, 0);
+  assert.equal(of(104).tcpInfo?.sentBytes, null);
+  assert.equal(of(232).tcpInfo?.sentBytes, 0);
+  assert.equal(of(232).tcpInfo?.rttMs, null, 'not measured');
+  assert.equal(of(232, { ...link, state: 'syn_sent' }).tcpInfo, undefined);
 });
 
 test('the TCP info recorded from a real kernel is parsed', () => {
   const sockets = PIECES.flatMap((piece) => read(piece, true, piece.readUInt32LE(8)).sockets);
   const sender = sockets.find(
-    (one) => typeof one !== 'string' && one.remote.port === 3889 && one.vitals?.sentBytes === 8,
+    (one) => typeof one !== 'string' && one.remote.port === 3889 && one.tcpInfo?.sentBytes === 8,
   );
-  assert.ok(sender !== undefined && typeof sender !== 'string' && sender.vitals !== undefined);
-  const { rttMs, pathMtuBytes, lastSentMs, ...bytes } = sender.vitals;
+  assert.ok(sender !== undefined && typeof sender !== 'string' && sender.tcpInfo !== undefined);
+  const { rttMs, pathMtuBytes, lastSentMs, ...bytes } = sender.tcpInfo;
   assert.ok(rttMs !== null && rttMs > 0 && rttMs < 100);
   assert.equal(pathMtuBytes, 65_535);
   assert.ok(lastSentMs !== null && lastSentMs < 60_000);

@@ -78,7 +78,9 @@ export function normalizeSocketTable({
   return {
     ...rest,
     listeners: sorted(rest.listeners.map(({ acceptQueueLimit: _limit, ...row }) => row)),
-    connections: sorted(rest.connections.map(({ vitals: _vitals, kernelId: _id, ...row }) => row)),
+    connections: sorted(
+      rest.connections.map(({ tcpInfo: _tcpInfo, kernelId: _id, ...row }) => row),
+    ),
     timeWaits: sorted(rest.timeWaits),
     ports: [...ports].map(([port, counts]) => ({
       port,

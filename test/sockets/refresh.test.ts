@@ -77,7 +77,7 @@ test('a refresh returns current listeners and connections with their TCP info', 
   const [, link] = table.connections;
   assert.deepEqual(ends(table.connections), ends([INBOUND, LINK]));
   assert.deepEqual([link?.txQueueBytes, link?.retransmits], [44, 2]);
-  assert.ok(table.connections.every(({ vitals }) => vitals !== undefined));
+  assert.ok(table.connections.every(({ tcpInfo }) => tcpInfo !== undefined));
   assert.equal(
     table.ports.get(2181)?.states.established,
     1,

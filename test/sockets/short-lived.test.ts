@@ -7,13 +7,13 @@ import {
 } from '../../src/sockets/netlink-table.ts';
 import type { SocketTableEntry } from '../../src/sockets/table.ts';
 import { buildTable, row } from '../links/rows.ts';
-import { withVitals } from '../links/vitals.ts';
+import { withTcpInfo } from '../links/tcp-info.ts';
 
 const LINK = row('10.96.8.10:40000', '10.96.6.11:3888');
 
 /** Creates a closed socket with its final TCP statistics. */
 function destroyed(figures: Partial<TcpInfo>, link: Socket = LINK): Socket {
-  const [socket] = withVitals(buildTable([link]), () => figures).connections;
+  const [socket] = withTcpInfo(buildTable([link]), () => figures).connections;
   assert.ok(socket);
   return { ...socket, state: 'close' };
 }

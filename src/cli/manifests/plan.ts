@@ -8,6 +8,7 @@ import {
 import { isTestedAgainstRealServers } from '../../model/profile.ts';
 import type { StatusQueryTarget } from '../../model/settings.ts';
 import { PROFILES } from '../../profiles/index.ts';
+import { SRVR_PROTOCOL } from '../../profiles/zookeeper.ts';
 import { quoteShellArgument } from '../../util/pure/shell.ts';
 import type { ContainerObject } from '../kubernetes/objects.ts';
 import type { ServerAccess } from '../kubernetes/pod-login.ts';
@@ -327,7 +328,9 @@ export function resolveSidecarSettings(
     ...members,
     profile: profileName,
     uid: runAsUser === 'none' ? null : (runAsUser ?? defaultUid),
-    ask: ask?.filter((source) => source !== 'srvr' || profile.ownWord === 'srvr') ?? defaultSources,
+    ask:
+      ask?.filter((source) => source !== 'srvr' || profile.status?.protocol === SRVR_PROTOCOL) ??
+      defaultSources,
     usesDefaultSources: ask === null && !needsServer && !needsPeers,
     access,
   };

@@ -328,7 +328,7 @@ const FALLBACK_SYNC_LIMIT = 5;
  */
 function parseHeartbeat(
   properties: readonly Property[],
-): Pick<Heartbeat, 'everyMs' | 'bearsMs'> | null {
+): Pick<Heartbeat, 'everyMs' | 'timeoutMs'> | null {
   const tick = getProperty(properties, 'tickTime');
   const limit = getProperty(properties, 'syncLimit');
   if (tick === null && limit === null) return null;
@@ -336,7 +336,7 @@ function parseHeartbeat(
   const ticks = limit === null ? FALLBACK_SYNC_LIMIT : parsePositiveInteger(limit);
   return tickMs === null || ticks === null
     ? null
-    : { everyMs: Math.max(1, Math.floor(tickMs / 2)), bearsMs: ticks * tickMs };
+    : { everyMs: Math.max(1, Math.floor(tickMs / 2)), timeoutMs: ticks * tickMs };
 }
 
 function parsePositiveInteger(value: string): number | null {

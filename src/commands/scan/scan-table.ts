@@ -140,10 +140,10 @@ function formatConnections(report: Report, form: TerminalFormat): readonly strin
 }
 
 /** Formats the time since data was last received, and the round-trip time. */
-function formatTcpInfo(vitals: Report['links'][number]['vitals']): string[] {
-  const rttMs = vitals?.rttMs ?? null;
+function formatTcpInfo(tcpInfo: Report['links'][number]['vitals']): string[] {
+  const rttMs = tcpInfo?.rttMs ?? null;
   return [
-    formatSeconds(vitals?.lastHeardMs ?? null),
+    formatSeconds(tcpInfo?.lastHeardMs ?? null),
     rttMs === null ? '-' : `${rttMs.toFixed(1)}ms`,
   ];
 }

@@ -85,7 +85,7 @@ export function listDisplayedConnections(state: PageState): readonly DisplayedCo
         other.state === (peer.status === 'connecting' ? 'connecting' : 'stalled') &&
         isConnectionToPeer(peer, other),
     );
-    return isExplained ? null : classifyTroubledConnection(state, peer);
+    return isExplained ? null : classifyFaultyConnection(state, peer);
   };
   return links.map((link) => ({
     ...link,
@@ -95,7 +95,7 @@ export function listDisplayedConnections(state: PageState): readonly DisplayedCo
 }
 
 /** Returns `stalled` if either end reports the other one as stalled, and `troubled` otherwise. */
-export function classifyTroubledConnection(
+export function classifyFaultyConnection(
   { report, ensemble }: PageState,
   peer: PeerReport,
 ): ConnectionFault {

@@ -76,8 +76,8 @@ interface SilenceThresholds {
   readonly everyMs: number;
 }
 
-export function getMissedHeartbeatThresholds({ everyMs, bearsMs }: Heartbeat): SilenceThresholds {
-  const limitMs = SERVER_TIMEOUT_FRACTION * bearsMs;
+export function getMissedHeartbeatThresholds({ everyMs, timeoutMs }: Heartbeat): SilenceThresholds {
+  const limitMs = SERVER_TIMEOUT_FRACTION * timeoutMs;
   // Cap the warning threshold so that the warning precedes the server's own timeout, which in some
   // systems is only slightly longer than two heartbeat intervals.
   const warnAfterMs = Math.max(
@@ -212,8 +212,8 @@ const ASSUMED_INTERVALS_UNTIL_TIMEOUT = 5;
 
 function lengthenInterval(heartbeat: Heartbeat, everyMs: number | undefined): Heartbeat {
   if (everyMs === undefined || everyMs <= heartbeat.everyMs) return heartbeat;
-  const bearsMs = Math.max(heartbeat.bearsMs, ASSUMED_INTERVALS_UNTIL_TIMEOUT * everyMs);
-  return { ...heartbeat, everyMs, bearsMs };
+  const timeoutMs = Math.max(heartbeat.timeoutMs, ASSUMED_INTERVALS_UNTIL_TIMEOUT * everyMs);
+  return { ...heartbeat, everyMs, timeoutMs };
 }
 
 /**
@@ -286,12 +286,12 @@ export function updateHeartbeats(
  * received nothing is the socket's age. Such a socket must not count as a new heartbeat.
  */
 function measureReceiveAgeMs(
-  { vitals }: Socket,
+  { tcpInfo }: Socket,
   last: HeartbeatState | undefined,
   nowMs: number,
 ): number | null {
-  const ageMs = vitals?.lastHeardMs ?? null;
-  if (ageMs === null || last === undefined || vitals?.receivedBytes !== 0) return ageMs;
+  const ageMs = tcpInfo?.lastHeardMs ?? null;
+  if (ageMs === null || last === undefined || tcpInfo?.receivedBytes !== 0) return ageMs;
   return Math.max(ageMs, nowMs - last.lastReceivedAtMs);
 }
 
@@ -336,7 +336,7 @@ function hasUnansweredRequest(peer: Address, { settings, sockets }: HeartbeatInp
   const port = getQuorumPort(settings.profile);
   if (!port?.usesHttp) return false;
   const rows = groupPortSocketsByPeer(sockets, port.role).get(peer) ?? [];
-  return rows.some(({ vitals }) => vitals?.receivedBytes === 0 && (vitals.sentBytes ?? 0) > 0);
+  return rows.some(({ tcpInfo }) => tcpInfo?.receivedBytes === 0 && (tcpInfo.sentBytes ?? 0) > 0);
 }
 
 function findCorroboration(

@@ -36,8 +36,8 @@ export function findSnapshotTransferConnections({
 }
 
 function isSyncing({ direction, stall, rows: [row] }: Link, minSilenceMs: number): boolean {
-  if (row?.vitals === undefined || stall === 'retransmission') return false;
-  const { sentBytes, receivedBytes, lastSentMs, lastHeardMs } = row.vitals;
+  if (row?.tcpInfo === undefined || stall === 'retransmission') return false;
+  const { sentBytes, receivedBytes, lastSentMs, lastHeardMs } = row.tcpInfo;
   if (sentBytes === null || receivedBytes === null || lastSentMs === null || lastHeardMs === null)
     return false;
   // Treat the local server as still sending while its send queue is not empty, because it may only

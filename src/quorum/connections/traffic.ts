@@ -122,10 +122,10 @@ function readCountersByPeer({
  * Reads a socket's byte and segment counters. Returns null if the kernel does not provide all
  * required counters.
  */
-function readCounters({ vitals }: Socket): TrafficCounters | null {
-  if (vitals === undefined) return null;
+function readCounters({ tcpInfo }: Socket): TrafficCounters | null {
+  if (tcpInfo === undefined) return null;
   const counters = buildCounters(
-    (counter) => vitals[counter] ?? (counter === 'duplicateSegments' ? 0 : Number.NaN),
+    (counter) => tcpInfo[counter] ?? (counter === 'duplicateSegments' ? 0 : Number.NaN),
   );
   return Object.values(counters).some(Number.isNaN) ? null : counters;
 }

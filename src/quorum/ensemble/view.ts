@@ -142,15 +142,15 @@ export function mergeMemberReports(
   const links = specs.flatMap((spec) =>
     pairs.map((between): MemberPairConnection => {
       const [a, b] = between;
-      const sight = [observeLink(a, b, spec.role), observeLink(b, a, spec.role)] as const;
+      const states = [observeLink(a, b, spec.role), observeLink(b, a, spec.role)] as const;
       const oneSided =
-        sight.includes('up') &&
-        sight.includes('none') &&
+        states.includes('up') &&
+        states.includes('none') &&
         between.every((name) => reports.get(name)?.schema !== 'other');
       return {
         role: spec.role,
         between,
-        sight,
+        sight: states,
         oneSided,
         need:
           spec.links.kind === 'hub' && between.some((name) => isRelayed(name, spec.role))

@@ -74,7 +74,7 @@ export function findFaultyPeers(
     const maySend = addresses
       .flatMap((address) => rowsByPeer.get(address) ?? [])
       .some((row) =>
-        row.vitals === undefined ? fault !== 'syncing' : hasReceivedDataRecently(row),
+        row.tcpInfo === undefined ? fault !== 'syncing' : hasReceivedDataRecently(row),
       );
     if (trafficProvesVote && maySend) continue;
     for (const address of addresses)

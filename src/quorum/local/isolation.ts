@@ -141,7 +141,7 @@ function receivesDespiteTimeouts(
         state === 'up' &&
         row !== undefined &&
         (isLongSilence
-          ? row.vitals === undefined || hasReceivedDataRecently(row, LONG_SILENCE_MS)
+          ? row.tcpInfo === undefined || hasReceivedDataRecently(row, LONG_SILENCE_MS)
           : hasReceivedDataRecently(row, withinMs))
       );
     },

@@ -102,7 +102,7 @@ function hasStartedAccepting({ settings, table }: Evaluation, port: number): boo
  * because the kernel reports their creation time as the time of the last send.
  */
 function isSendingOnOldSocket(history: ConditionTracker, socket: Socket): boolean {
-  const lastSentMs = socket.vitals?.lastSentMs ?? Number.POSITIVE_INFINITY;
+  const lastSentMs = socket.tcpInfo?.lastSentMs ?? Number.POSITIVE_INFINITY;
   return (
     lastSentMs < RECENT_SEND_MS &&
     history.nowMs - getSocketAge(history, socket).sinceMs > RECENT_SEND_MS

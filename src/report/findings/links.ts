@@ -147,7 +147,7 @@ function detectSilentPeer(evaluation: Evaluation): FindingWithoutSeverity | null
     quorumStatus.role === 'leader' &&
     peers.every((peer) =>
       getPeerSockets(peer).every(
-        ({ vitals }) => (vitals?.lastSentMs ?? 0) >= first.thresholds.warnAfterMs,
+        ({ tcpInfo }) => (tcpInfo?.lastSentMs ?? 0) >= first.thresholds.warnAfterMs,
       ),
     );
   return {

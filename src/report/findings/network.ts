@@ -37,9 +37,9 @@ const STALL_MARGIN_MS = 1_000;
 type MtuEvidence = 'sacked' | 'heard' | null;
 
 function findMtuEvidence({ history }: Evaluation, row: Socket): MtuEvidence {
-  const { vitals } = row;
-  if (vitals === undefined || row.retransmits === 0) return null;
-  const { segmentBytes, sackedSegments, lastHeardMs } = vitals;
+  const { tcpInfo } = row;
+  if (tcpInfo === undefined || row.retransmits === 0) return null;
+  const { segmentBytes, sackedSegments, lastHeardMs } = tcpInfo;
   if (segmentBytes === null || row.txQueueBytes < segmentBytes) return null;
   if ((sackedSegments ?? 0) > 0) return 'sacked';
   const stalledMs = history.nowMs - getStallStartMs(history, row);
@@ -90,14 +90,14 @@ function detectMtuBlackHole(evaluation: Evaluation): FindingWithoutSeverity | nu
       return evidence === null ? [] : [{ peer, row, passes: evidence }];
     }),
   );
-  const vitals = stuck[0]?.row.vitals;
-  if (vitals === undefined) return null;
+  const tcpInfo = stuck[0]?.row.tcpInfo;
+  if (tcpInfo === undefined) return null;
   return {
     code: 'mtu-black-hole',
     certainty: stuck.some(({ passes: evidence }) => evidence === 'sacked')
       ? 'confirmed'
       : 'suspected',
-    summary: `Full-size packets to ${formatNameList(stuck.map(({ peer }) => formatPeer(evaluation, peer)))} are lost, while small ones get through: the first ${vitals.segmentBytes ?? 0} waiting bytes keep being retransmitted.`,
+    summary: `Full-size packets to ${formatNameList(stuck.map(({ peer }) => formatPeer(evaluation, peer)))} are lost, while small ones get through: the first ${tcpInfo.segmentBytes ?? 0} waiting bytes keep being retransmitted.`,
     evidence: truncateList(
       stuck.flatMap(({ row, passes: evidence }) => [
         ...formatSockets([row]),
@@ -107,17 +107,17 @@ function detectMtuBlackHole(evaluation: Evaluation): FindingWithoutSeverity | nu
     cause:
       'The path MTU is smaller than this pod\'s MTU, and the ICMP error ("fragmentation needed" or "packet too big") does not come back. Common reasons are a tunnel or VPN, an overlay network whose MTU is too high, and a firewall that drops ICMP.',
     remedy: formatFindingRemedy('mtu-black-hole', {
-      BYTES: String(Math.max(0, (vitals.pathMtuBytes ?? 1_500) - 28)),
+      BYTES: String(Math.max(0, (tcpInfo.pathMtuBytes ?? 1_500) - 28)),
     }),
   };
 }
 
-function formatSegmentSizes({ vitals }: Socket, evidence: MtuEvidence): string {
+function formatSegmentSizes({ tcpInfo }: Socket, evidence: MtuEvidence): string {
   const detail =
     evidence === 'sacked'
-      ? `${vitals?.sackedSegments ?? 0} later and smaller segments were acknowledged`
+      ? `${tcpInfo?.sackedSegments ?? 0} later and smaller segments were acknowledged`
       : 'data from the peer arrived during the stall';
-  return `TCP segment size ${vitals?.segmentBytes ?? '?'} bytes, path MTU ${vitals?.pathMtuBytes ?? '?'} bytes: ${detail}`;
+  return `TCP segment size ${tcpInfo?.segmentBytes ?? '?'} bytes, path MTU ${tcpInfo?.pathMtuBytes ?? '?'} bytes: ${detail}`;
 }
 
 /** A peer's sockets and its recent traffic counters. */

@@ -243,7 +243,7 @@ test('a dynamic file is found next to zoo.cfg if the server mounts the volume el
   reconfigure(path, '100000000', THREE, join(dirname(path), 'server-mount', 'zoo.cfg'));
   const { ensemble } = await readMembersFile(path, 'zk-0');
   assert.equal(ensemble.members.length, 3);
-  assert.deepEqual(ensemble.heartbeat, { everyMs: 500, bearsMs: 2_000 });
+  assert.deepEqual(ensemble.heartbeat, { everyMs: 500, timeoutMs: 2_000 });
 });
 
 test('a missing dynamic file is reported once and applied when it appears', async (t) => {

@@ -302,10 +302,13 @@ test('leaderServes is interpreted as ZooKeeper interprets it', () => {
 test('tickTime and syncLimit determine the heartbeat interval and timeout', () => {
   const servers = 'server.1=a:2888:3888';
   const of = (text: string) => read(`${text}\n${servers}`).ensemble.heartbeat;
-  assert.deepEqual(of('tickTime=2000\nsyncLimit=5'), { everyMs: 1_000, bearsMs: 10_000 });
-  assert.deepEqual(of('tickTime=4000'), { everyMs: 2_000, bearsMs: 20_000 });
-  assert.deepEqual(of('syncLimit=10'), { everyMs: 1_500, bearsMs: 30_000 });
-  assert.deepEqual(of('tickTime=100\ntickTime=501\nsyncLimit=2'), { everyMs: 250, bearsMs: 1_002 });
+  assert.deepEqual(of('tickTime=2000\nsyncLimit=5'), { everyMs: 1_000, timeoutMs: 10_000 });
+  assert.deepEqual(of('tickTime=4000'), { everyMs: 2_000, timeoutMs: 20_000 });
+  assert.deepEqual(of('syncLimit=10'), { everyMs: 1_500, timeoutMs: 30_000 });
+  assert.deepEqual(of('tickTime=100\ntickTime=501\nsyncLimit=2'), {
+    everyMs: 250,
+    timeoutMs: 1_002,
+  });
   for (const text of [
     '',
     'tickTime=0',

@@ -1,7 +1,7 @@
 import type { PeerReport, QueryResultsReport } from '../../../src/model/report.ts';
 
 /** The statistics of a peer's connections, as netlink gives them. */
-export const VITALS: PeerReport['vitals'] = {
+export const TCP_INFO: PeerReport['vitals'] = {
   lastHeardMs: 400,
   rttMs: 2,
   sentBytes: 9_000,

@@ -5,7 +5,7 @@ import { HEAP_LIMIT_MIB } from '../../support/image-flags.ts';
 import { createFakeView, createLeaderReport, PEERS, TOTALS } from '../sample-report.ts';
 import { serve } from '../test-server.ts';
 import { parseExposition } from './parse.ts';
-import { createResponses, ENVOY, VITALS } from './sample-sources.ts';
+import { createResponses, ENVOY, TCP_INFO } from './sample-sources.ts';
 
 test('the table documents exactly what is served: names, types, help and labels', async (t) => {
   const leader = createLeaderReport();
@@ -19,7 +19,7 @@ test('the table documents exactly what is served: names, types, help and labels'
       ...port,
       listener: listener && { ...listener, acceptQueueLimit: 50 },
     })),
-    peers: leader.peers.map((peer) => ({ ...peer, vitals: VITALS })),
+    peers: leader.peers.map((peer) => ({ ...peer, vitals: TCP_INFO })),
     asked: { ...createResponses('leader', PEERS), envoy: ENVOY },
     certificate: { subject: 'CN=zk-2', notBefore: expiry, notAfter: expiry },
   });

@@ -29,7 +29,7 @@ const TICK_MS = 250;
 type Detector = (nowMs: number, heardAtMs: number) => boolean;
 
 function createFixedThresholdDetector(): Detector {
-  const heartbeat = { from: 'every-peer', everyMs: 1_000, bearsMs: 10_000 } as const;
+  const heartbeat = { from: 'every-peer', everyMs: 1_000, timeoutMs: 10_000 } as const;
   let heard: HeartbeatState | null = null;
   let awakeSinceMs: number | null = null;
   return (nowMs, heardAtMs) => {

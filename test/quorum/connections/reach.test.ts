@@ -4,7 +4,7 @@ import type { PeerQueryHistory, PeerResponse } from '../../../src/model/evidence
 import type { Socket } from '../../../src/model/socket.ts';
 import type { PeerReachabilityState } from '../../../src/model/vocabulary.ts';
 import { APP, buildTable, member, PEERS, POD, row, unanswered } from '../../links/rows.ts';
-import { withVitals } from '../../links/vitals.ts';
+import { withTcpInfo } from '../../links/tcp-info.ts';
 import { peers, silent } from '../asked-evidence.ts';
 import type { ObservationOverrides } from '../observation.ts';
 import { scanOnce } from '../scans.ts';
@@ -77,7 +77,7 @@ test('a response from a sidecar of any release proves reachability', () => {
 test('recent data on one link proves reachability despite another stalled link', () => {
   const rows = [...ALONE, unanswered(row(`${POD}:3`, `${PEER}:2888`), 5), link];
   const heard = (lastHeardMs: number): ObservationOverrides => ({
-    table: withVitals(buildTable(rows), () => ({ lastHeardMs })),
+    table: withTcpInfo(buildTable(rows), () => ({ lastHeardMs })),
   });
   assert.equal(reach([], heard(500)), 'answered');
   assert.equal(reach([], heard(9_000)), 'data-unanswered');

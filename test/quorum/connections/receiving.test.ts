@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { Report } from '../../../src/model/report.ts';
 import { vault } from '../../../src/profiles/vault.ts';
 import { buildTable, listens, member, PEERS, POD, row, unanswered } from '../../links/rows.ts';
-import { withVitals } from '../../links/vitals.ts';
+import { withTcpInfo } from '../../links/tcp-info.ts';
 import { peers, silent } from '../asked-evidence.ts';
 import { listCodes, scanOnce } from '../scans.ts';
 import { LEADER, LEARNER, OTHER, PEER } from '../zookeeper-rows.ts';
@@ -15,7 +15,7 @@ for (const [role, rows] of [
   test(`a ${role} whose sidecar requests time out stays ready while its quorum link receives data`, () => {
     const scan = (lastHeardMs: number): Report =>
       scanOnce(
-        withVitals(buildTable(rows), () => ({ lastHeardMs })),
+        withTcpInfo(buildTable(rows), () => ({ lastHeardMs })),
         {},
         { nowMs: 12_000, asked: peers([silent(10_000, 2), silent(10_000, 2)]) },
       );
@@ -39,7 +39,7 @@ test('a leader that loses the first of two networks stays ready with a follower 
     unanswered(row(`${POD}:2888`, `${OTHER}:2`), 5),
   ];
   const report = scanOnce(
-    withVitals(buildTable(rows), () => ({})),
+    withTcpInfo(buildTable(rows), () => ({})),
     { ensemble: { kind: 'members', members } },
     { nowMs: 20_000, asked: peers([silent(10_000, 9), silent(10_000, 9)]) },
   );
@@ -55,7 +55,7 @@ test('an old stalled socket does not outweigh a connection that received data af
       row(`${POD}:8201`, `${PEER}:2`),
       unanswered(row(`${POD}:40000`, `${PEER}:8201`), retransmits),
     ];
-    const table = withVitals(buildTable(rows, 4096, vault), (socket) => ({
+    const table = withTcpInfo(buildTable(rows, 4096, vault), (socket) => ({
       lastHeardMs: socket.retransmits > 0 ? 60_000 : lastHeardMs,
     }));
     return scanOnce(table, { profile: vault }).ready;

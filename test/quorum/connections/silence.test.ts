@@ -23,7 +23,7 @@ import {
   row,
   unanswered,
 } from '../../links/rows.ts';
-import { withVitals } from '../../links/vitals.ts';
+import { withTcpInfo } from '../../links/tcp-info.ts';
 import { peers, silent } from '../asked-evidence.ts';
 import {
   getCheckStatus,
@@ -64,7 +64,7 @@ function watch(scans: ScanSequence, fromMs: number, toMs: number, seen: Watch = 
   let report: Report | null = null;
   const plain = buildTable(rows, 4096, scans.profile);
   for (let nowMs = fromMs; nowMs <= toMs; nowMs += TICK_MS) {
-    const table = withVitals(plain, ({ remote }) => ({
+    const table = withTcpInfo(plain, ({ remote }) => ({
       ...changes,
       lastHeardMs: nowMs - heard(nowMs, remote.address),
     }));
@@ -199,7 +199,7 @@ test('silence is not detected without TCP info', () => {
 });
 
 test('a one-shot scan never reports silence', () => {
-  const table = withVitals(buildTable(LEARNER), () => ({ lastHeardMs: 60_000 }));
+  const table = withTcpInfo(buildTable(LEARNER), () => ({ lastHeardMs: 60_000 }));
   const report = startScans({ settleMs: 0, persistMs: 0 }).scan(0, LEARNER, {
     table,
     awakeSinceMs: null,
@@ -211,7 +211,7 @@ test('a one-shot scan never reports silence', () => {
 test('a longer tick in the members file extends the thresholds', () => {
   const ensemble = listByAddress(POD, PEER, OTHER);
   assert.ok(ensemble.kind === 'members');
-  const slow = { ...ensemble, heartbeat: { everyMs: 3_000, bearsMs: 30_000 } };
+  const slow = { ...ensemble, heartbeat: { everyMs: 3_000, timeoutMs: 30_000 } };
   const heard: LastHeard = (nowMs) => Math.min(nowMs - (nowMs % 3_000), 18_000);
   const scans = ready({ ensemble: slow }, { heard });
   assert.equal(findFirstMatchMs(scans, [20_250, 80_000], isFound, { heard }), 25_500);
@@ -342,13 +342,13 @@ test('a sidecar that starts beside frozen peers does not become ready', () => {
 
 const MASTER: LastHeard = (nowMs, address) => (address === PEER ? everySecond(nowMs, address) : 0);
 const WITHOUT_MASTER = SEARCH.filter(({ remote }) => remote.address !== PEER);
-const isTroubled = (report: Report): boolean => isFound(report) || isOut(report);
+const isFaulty = (report: Report): boolean => isFound(report) || isOut(report);
 
 test('idle peers do not count as silent after the connections of the leader close', () => {
   const scans = ready({ profile: elasticsearch }, { rows: SEARCH, heard: MASTER });
   watch(scans, 20_250, 80_000, { rows: SEARCH, heard: MASTER });
   const left = { rows: WITHOUT_MASTER, heard: () => 0 };
-  assert.equal(findFirstMatchMs(scans, [80_250, 120_000], isTroubled, left), null);
+  assert.equal(findFirstMatchMs(scans, [80_250, 120_000], isFaulty, left), null);
   const elected: LastHeard = (nowMs, address) => everySecond(nowMs, address);
   watch(scans, 120_250, 140_000, { rows: WITHOUT_MASTER, heard: elected });
   const silent = { rows: WITHOUT_MASTER, heard: until(140_000) };

@@ -23,7 +23,7 @@ import {
   row,
   unanswered,
 } from '../../links/rows.ts';
-import { withVitals } from '../../links/vitals.ts';
+import { withTcpInfo } from '../../links/tcp-info.ts';
 import { listByAddress, listCodes, repeatScan, runScans, scanOnce, startScans } from '../scans.ts';
 
 const [FIRST, SECOND] = PEERS;
@@ -286,13 +286,13 @@ test('idle connections from a lost election do not turn a follower into a leader
     ...links('to', FIRST, 8300, 3),
   ];
   const given = buildTable(rows, 4096, consul);
-  const table = withVitals(given, ({ local }) => ({
+  const table = withTcpInfo(given, ({ local }) => ({
     lastHeardMs: local.port === 8300 ? 84 : 70_000,
   }));
   const follower = scanOnce(table, { profile: consul, ensemble: listByAddress(...THREE) });
   assert.deepEqual([follower.role, follower.ready], ['learner', true]);
   // If all links are idle, only their number decides.
-  const quiet = withVitals(given, () => ({ lastHeardMs: 70_000 }));
+  const quiet = withTcpInfo(given, () => ({ lastHeardMs: 70_000 }));
   assert.equal(
     scanOnce(quiet, { profile: consul, ensemble: listByAddress(...THREE) }).role,
     'member',
@@ -332,7 +332,7 @@ test('a follower that fetches stays ready while a connection attempt from the el
   ): boolean[] {
     const scans = startScans({ profile: kafkaKraft, settleMs: 0 });
     const rows = [...listening(kafkaKraft), ...bothWays(SECOND, 9093)];
-    const open = withVitals(buildTable(rows, 4096, kafkaKraft), ({ local }) => ({
+    const open = withTcpInfo(buildTable(rows, 4096, kafkaKraft), ({ local }) => ({
       lastHeardMs: local.port === 9093 ? inboundIdleMs : lastHeardMs,
     }));
     const table = { ...open, connections: [...open.connections, ...attempts] };
@@ -353,7 +353,7 @@ test('a follower that fetches stays ready while a connection attempt from the el
  * leader, and the leader announces its leadership every second.
  */
 const createActiveLinksBothWays = (...peers: readonly string[]): SocketTable =>
-  withVitals(
+  withTcpInfo(
     buildTable(
       [...listening(kafkaKraft), ...peers.flatMap((peer) => bothWays(peer, 9093))],
       4096,
@@ -384,7 +384,7 @@ test('a new leader stays the leader while its connections with the old one becom
     retransmits: 2,
   });
   const rows = [...listening(kafkaKraft), ...bothWays(FIRST, 9093), ...bothWays(SECOND, 9093)];
-  const table = withVitals(buildTable(rows, 4096, kafkaKraft), ({ local, remote }) => {
+  const table = withTcpInfo(buildTable(rows, 4096, kafkaKraft), ({ local, remote }) => {
     const isInbound = local.port === 9093;
     if (remote.address === FIRST) return { lastHeardMs: isInbound ? 12_000 : 7_000 };
     return { lastHeardMs: isInbound ? 400 : 5_000 };
@@ -398,7 +398,7 @@ test('a new leader stays the leader while its connections with the old one becom
 
 test('leftover election links do not turn a hung leader into a follower', () => {
   // The connection of a vote request stays open for ten minutes.
-  const table = withVitals(
+  const table = withTcpInfo(
     buildTable([...listening(kafkaKraft), ...links('to', SECOND, 9093)], 4096, kafkaKraft),
     () => ({ lastHeardMs: 60_000 }),
   );

@@ -18,7 +18,7 @@ import {
   preferServerReportedMembers,
 } from '../../../src/quorum/members/server-voters.ts';
 import { APP, buildTable, listens, member, PEERS, POD, row } from '../../links/rows.ts';
-import { withVitals } from '../../links/vitals.ts';
+import { withTcpInfo } from '../../links/tcp-info.ts';
 import { type ObservationOverrides, observe, published } from '../observation.ts';
 import { getFinding, listByName, ONE_SHOT, scanOnce, startScans } from '../scans.ts';
 import { LEADER, LEARNER, PEER } from '../zookeeper-rows.ts';
@@ -75,7 +75,7 @@ test('both ends recognize a snapshot transfer from byte counters alone', () => {
   const transfer = { sentBytes: 4_000_000, receivedBytes: 64, lastSentMs: 10, lastHeardMs: 5_000 };
   const scanLeader = (changes: Partial<TcpInfo>): Report =>
     scanOnce(
-      withVitals(buildTable(LEADER), ({ remote }) =>
+      withTcpInfo(buildTable(LEADER), ({ remote }) =>
         remote.address === PEER ? { ...transfer, ...changes } : {},
       ),
     );
@@ -89,7 +89,7 @@ test('both ends recognize a snapshot transfer from byte counters alone', () => {
     assert.equal(scanLeader(changes).quorum.votes, 3);
   }
   const follower = scanOnce(
-    withVitals(buildTable(LEARNER), () => ({
+    withTcpInfo(buildTable(LEARNER), () => ({
       sentBytes: 64,
       receivedBytes: 4_000_000,
       lastSentMs: 5_000,

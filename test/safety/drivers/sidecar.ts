@@ -224,7 +224,7 @@ function addTcpInfo(socket: Socket, rows: readonly SocketRow[]): Socket {
   const row = rows.find((one) => haveSameEndpoints(one, socket));
   if (row?.state !== 'established') return socket;
   const { lastReceivedMs, lastSentMs, receivedBytes, sentBytes } = row.traffic;
-  const vitals = {
+  const tcpInfo = {
     lastHeardMs: lastReceivedMs,
     lastSentMs,
     receivedBytes,
@@ -240,7 +240,7 @@ function addTcpInfo(socket: Socket, rows: readonly SocketRow[]): Socket {
     windowLimitedMs: null,
     bufferLimitedMs: null,
   };
-  return { ...socket, vitals };
+  return { ...socket, tcpInfo };
 }
 
 const cachePeerResponse = createCache<PeerResponse>();

@@ -2,7 +2,7 @@ import type { PeerReport } from '../../../model/report.ts';
 import { groupBy } from '../../../util/pure/collections.ts';
 import {
   type ConnectionFault,
-  classifyTroubledConnection,
+  classifyFaultyConnection,
   type DisplayedConnection,
   getDisplayedPeerStatus,
   listDisplayedConnections,
@@ -129,15 +129,15 @@ function buildAbsentLines(
       (one) => one.role === role && one.between.includes(self) && one.between.includes(peer.name),
     );
     if (pair === undefined || links.some((link) => link.role === role)) return [];
-    const sight = pair.sight[pair.between[0] === self ? 0 : 1];
-    const isHidden = sight === 'unknown';
+    const ownState = pair.sight[pair.between[0] === self ? 0 : 1];
+    const isHidden = ownState === 'unknown';
     const port = report.ports.find((one) => one.role === role)?.port ?? ports[0] ?? '';
     const createLine = (lineState: DiagramConnectionState) => [
       createAbsentLine(`${role} ${port}`, lineState),
     ];
     // A connection that a mesh proxy hides can stall too.
-    if (sight === 'troubled' && peer.status !== 'connecting')
-      return createLine(classifyTroubledConnection(state, peer));
+    if (ownState === 'troubled' && peer.status !== 'connecting')
+      return createLine(classifyFaultyConnection(state, peer));
     if (pair.need !== 'needed') return mayBeIdleCut && !isHidden ? createLine('idle') : [];
     if (!isHidden) return createLine('missing');
     return peer.status === 'linked' ? createLine('hidden') : [];

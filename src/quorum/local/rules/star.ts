@@ -254,7 +254,7 @@ function dropIdleLinks(links: readonly Link[]): readonly Link[] {
  * statistics are unavailable.
  */
 function getIdleMs({ rows }: Link): number | null {
-  const ages = rows.flatMap(({ vitals }) => vitals?.lastHeardMs ?? []);
+  const ages = rows.flatMap(({ tcpInfo }) => tcpInfo?.lastHeardMs ?? []);
   return ages.length === 0 ? null : Math.min(...ages);
 }
 

@@ -1,7 +1,7 @@
 import type { Socket, SocketTable, TcpInfo } from '../../src/model/socket.ts';
 
 /** The TCP info of a healthy connection within one rack. */
-export const VITALS: TcpInfo = {
+export const TCP_INFO: TcpInfo = {
   lastHeardMs: 620,
   lastSentMs: 1,
   rttMs: 0.5,
@@ -23,7 +23,7 @@ export const VITALS: TcpInfo = {
  * Adds TCP info to the ESTABLISHED sockets, as netlink does. The callback overrides the healthy
  * defaults.
  */
-export function withVitals(
+export function withTcpInfo(
   table: SocketTable,
   of: (row: Socket) => Partial<TcpInfo> | null,
 ): SocketTable {
@@ -31,7 +31,7 @@ export function withVitals(
     ...table,
     connections: table.connections.map((row) => {
       const changes = row.state === 'established' ? of(row) : null;
-      return changes === null ? row : { ...row, vitals: { ...VITALS, ...changes } };
+      return changes === null ? row : { ...row, tcpInfo: { ...TCP_INFO, ...changes } };
     }),
   };
 }

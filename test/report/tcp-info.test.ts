@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { Report } from '../../src/model/report.ts';
 import type { Socket, SocketTable } from '../../src/model/socket.ts';
 import { APP, buildTable, istioSidecar, member, PEERS, POD, PROXY, row } from '../links/rows.ts';
-import { VITALS, withVitals } from '../links/vitals.ts';
+import { TCP_INFO, withTcpInfo } from '../links/tcp-info.ts';
 import { scanOnce } from '../quorum/scans.ts';
 
 /** Adds netlink's TCP statistics to the connections of `uid`. */
@@ -11,7 +11,7 @@ function addTcpInfo(
   rows: readonly Socket[],
   heardMs: Readonly<Record<number, number>>,
 ): SocketTable {
-  return withVitals(buildTable(rows), ({ owner }) =>
+  return withTcpInfo(buildTable(rows), ({ owner }) =>
     owner.kind === 'uid' ? { lastHeardMs: heardMs[owner.uid] ?? 0 } : null,
   );
 }
@@ -24,7 +24,7 @@ const LEARNER = [...member(POD, 'other'), row(`${POD}:40000`, `${PEERS[0]}:2888`
 
 test('links have TCP statistics from netlink but not from /proc', () => {
   const [link] = reportLinks(addTcpInfo(LEARNER, { [APP]: 70 }));
-  assert.deepEqual(link?.vitals, { ...VITALS, lastHeardMs: 70 });
+  assert.deepEqual(link?.vitals, { ...TCP_INFO, lastHeardMs: 70 });
   assert.equal(reportLinks(LEARNER)[0]?.vitals, null);
 });
 

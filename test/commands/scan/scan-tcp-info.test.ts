@@ -3,9 +3,9 @@ import { test } from 'node:test';
 import { formatScanTable } from '../../../src/commands/scan/scan-table.ts';
 import type { Report } from '../../../src/model/report.ts';
 import { createLeaderReport } from '../../http/sample-report.ts';
-import { VITALS as HEALTHY } from '../../links/vitals.ts';
+import { TCP_INFO as HEALTHY } from '../../links/tcp-info.ts';
 
-const VITALS = { ...HEALTHY, lastHeardMs: 640, rttMs: 0.47 };
+const TCP_INFO = { ...HEALTHY, lastHeardMs: 640, rttMs: 0.47 };
 
 function formatLinkTable(report: Report): string[] {
   const lines = formatScanTable(report, { colour: false, width: 100 }).split('\n');
@@ -19,7 +19,7 @@ test('with netlink, the table shows the time since the last data and the round-t
   assert.ok(first !== undefined);
   const [head = '', line = ''] = formatLinkTable({
     ...report,
-    links: [{ ...first, vitals: VITALS }, ...others],
+    links: [{ ...first, vitals: TCP_INFO }, ...others],
   });
   assert.match(head, / STALLED +HEARD +RTT$/);
   assert.match(line, / 0\.6s +0\.5ms$/);
