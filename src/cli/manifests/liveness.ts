@@ -8,7 +8,7 @@ import type { ContainerObject } from '../kubernetes/objects.ts';
 import { summarizeContainer } from '../kubernetes/pods.ts';
 import { listMountedFiles } from '../kubernetes/used-config-maps.ts';
 import { isContainerRunningDataServer } from '../profiles/containers.ts';
-import { findQuorumCheck } from '../profiles/liveness-probes.ts';
+import { describeProbe, findQuorumCheck, listAdvisedProbes } from '../profiles/liveness-probes.ts';
 import { countMembers, type Ensemble } from './availability.ts';
 import type { Manifests } from './grouped-manifests.ts';
 import {
@@ -45,6 +45,7 @@ export function warnAboutLivenessProbes(
   if (countMembers(set, ensemble) <= 1) return [];
   const { profile } = ensemble;
   const server = findServerInTemplate(set, profile);
+  const alternatives = listAdvisedProbes(profile).map(describeProbe).join(' or ');
   // The probe of another container, such as an exporter, restarts no server.
   return listAppContainers(set)
     .filter(
@@ -53,11 +54,11 @@ export function warnAboutLivenessProbes(
     .map((container) => {
       const lines = listProbeLines(container, set, manifests);
       const check = lines.some((line) => SIDECAR_READINESS.test(line))
-        ? { title: "the sidecar's /readyz", alternative: 'a tcpSocket probe of the client port' }
+        ? { title: "the sidecar's /readyz" }
         : findQuorumCheck(profile, lines);
       return (
-        check !== null &&
-        `the liveness probe of container ${container.name} appears to need a quorum, because it uses ${check.title}. The kubelet would then restart every server during an outage, and a member during a long sync. Use ${check.alternative} instead, and test the quorum only in a readiness probe`
+        check !== undefined &&
+        `the liveness probe of container ${container.name} appears to ${check.flaw ?? 'need a quorum'}, because it uses ${check.title}. The kubelet would then restart every server during an outage, and a member during a long sync. Use ${alternatives} instead, try it on a running pod first, and test the quorum only in a readiness probe`
       );
     });
 }

@@ -12,12 +12,20 @@ interface QuorumCheck {
   readonly test?: RegExp;
   /** Matches a variant of the same line that passes without a quorum. */
   readonly unless?: RegExp;
+  /** Completes "appears to", if the check fails on every member for another reason than a lost quorum. */
+  readonly flaw?: string;
 }
+
+/** A probe that passes during an outage. `test/lab/scenarios/shared/liveness.ts` runs it against the real server. */
+export type AdvisedProbe = (
+  | { readonly kind: 'tcpSocket'; readonly port: string }
+  | { readonly kind: 'httpGet'; readonly path: string }
+  | { readonly kind: 'exec'; readonly command: string }
+) & { readonly condition?: string };
 
 interface LivenessRules {
   readonly checks: readonly QuorumCheck[];
-  /** A check that passes without a quorum. */
-  readonly alternative: string;
+  readonly alternatives: readonly AdvisedProbe[];
 }
 
 /** Matches a URL's path, but neither a longer path nor a file name that starts in the same way. */
@@ -25,7 +33,7 @@ function matchPath(path: string): RegExp {
   return RegExp(`(?:${path})/?(?![\\w./-])`);
 }
 
-const TCP_CHECK = 'a tcpSocket probe of the client port';
+const TCP_CHECK: AdvisedProbe = { kind: 'tcpSocket', port: 'the client port' };
 
 /** Without a quorum, these commands answer only that the server "is not currently serving requests". */
 const FOUR_LETTER_CHECKS: readonly QuorumCheck[] = [
@@ -47,7 +55,7 @@ const SEARCH_RULES: LivenessRules = {
       unless: /^(?!.*wait_for_).*[?&]local(?!=false)/,
     },
   ],
-  alternative: TCP_CHECK,
+  alternatives: [TCP_CHECK],
 };
 
 const RULES: Readonly<Record<string, LivenessRules>> = {
@@ -63,7 +71,7 @@ const RULES: Readonly<Record<string, LivenessRules>> = {
         test: /server_state|leader|follower|"error|not currently serving/,
       },
     ],
-    alternative: `ruok or ${TCP_CHECK}`,
+    alternatives: [TCP_CHECK],
   },
   'clickhouse-keeper': {
     checks: [
@@ -71,11 +79,18 @@ const RULES: Readonly<Record<string, LivenessRules>> = {
       { title: '/ready', request: matchPath('/ready') },
       { title: 'a client session', request: /\bkeeper-client\s/, unless: /\bruok\b/ },
     ],
-    alternative: `ruok or ${TCP_CHECK}`,
+    alternatives: [TCP_CHECK],
   },
   etcd: {
     checks: [
       { title: '/health', request: matchPath('/health'), unless: /serializable=true/ },
+      // etcdhttp/health.go checks the alarms first, and the alarm NOSPACE applies to all members.
+      {
+        title: '/health without exclude=NOSPACE',
+        request: matchPath('/health'),
+        unless: /exclude=NOSPACE/,
+        flaw: 'fail while the database is full',
+      },
       {
         title: '/readyz',
         request: matchPath('/readyz|/readyz/linearizable_read'),
@@ -92,7 +107,16 @@ const RULES: Readonly<Record<string, LivenessRules>> = {
         request: /\/opt\/bitnami\/scripts\/etcd\/healthcheck\.sh/,
       },
     ],
-    alternative: '/livez or /health?serializable=true',
+    // Older releases have no health endpoint that passes without a quorum. A member that starts without a
+    // quorum does not answer on its client port.
+    alternatives: [
+      { kind: 'tcpSocket', port: 'the peer port' },
+      {
+        kind: 'httpGet',
+        path: '/livez',
+        condition: 'on the port of --listen-metrics-urls, from etcd 3.5.11',
+      },
+    ],
   },
   consul: {
     checks: [
@@ -108,7 +132,7 @@ const RULES: Readonly<Record<string, LivenessRules>> = {
         unless: /[-?&]stale\b/,
       },
     ],
-    alternative: TCP_CHECK,
+    alternatives: [TCP_CHECK],
   },
   vault: {
     checks: [
@@ -119,7 +143,9 @@ const RULES: Readonly<Record<string, LivenessRules>> = {
       },
       { title: 'vault operator raft', request: /\bvault\s+operator\s+raft\s/ },
     ],
-    alternative: '/v1/sys/health?standbyok=true&sealedcode=204&uninitcode=204',
+    alternatives: [
+      { kind: 'httpGet', path: '/v1/sys/health?standbyok=true&sealedcode=204&uninitcode=204' },
+    ],
   },
   'redis-cluster': {
     checks: [
@@ -130,14 +156,15 @@ const RULES: Readonly<Record<string, LivenessRules>> = {
       },
       { title: 'redis-cli --cluster check', request: /--cluster\s+check\b/ },
     ],
-    alternative: 'redis-cli ping',
+    alternatives: [{ kind: 'exec', command: 'redis-cli ping' }],
   },
   'redis-sentinel': {
     checks: [
       { title: 'SENTINEL CKQUORUM', request: /\bckquorum\b/i },
       { title: 'the link to the master', request: /\bmaster_link_status\b/ },
     ],
-    alternative: 'redis-cli ping',
+    // The Sentinel and the data server have different ports, and neither may depend on the other.
+    alternatives: [{ kind: 'tcpSocket', port: "the container's own port" }],
   },
   elasticsearch: SEARCH_RULES,
   opensearch: SEARCH_RULES,
@@ -150,7 +177,8 @@ const RULES: Readonly<Record<string, LivenessRules>> = {
         test: /leader|follower/,
       },
     ],
-    alternative: 'a tcpSocket probe of a listener',
+    // A broker opens its listeners only after it has registered with the quorum.
+    alternatives: [{ kind: 'tcpSocket', port: 'the controller listener' }],
   },
   rabbitmq: {
     checks: [
@@ -164,7 +192,7 @@ const RULES: Readonly<Record<string, LivenessRules>> = {
         request: /\bnode_health_check\b|\/api\/aliveness-test\//,
       },
     ],
-    alternative: 'rabbitmq-diagnostics ping',
+    alternatives: [{ kind: 'exec', command: 'rabbitmq-diagnostics ping' }],
   },
   nats: {
     checks: [
@@ -174,7 +202,7 @@ const RULES: Readonly<Record<string, LivenessRules>> = {
         unless: /js-(?:enabled|enabled-only|server-only)=(?:true|1)/,
       },
     ],
-    alternative: '/healthz?js-enabled-only=true',
+    alternatives: [{ kind: 'httpGet', path: '/healthz?js-enabled-only=true' }],
   },
   galera: {
     checks: [
@@ -185,32 +213,45 @@ const RULES: Readonly<Record<string, LivenessRules>> = {
       },
       { title: 'clustercheck', request: /\bclustercheck\b/ },
     ],
-    alternative: 'mysqladmin ping',
+    alternatives: [
+      { kind: 'exec', command: 'mariadb-admin ping' },
+      { kind: 'exec', command: 'mysqladmin ping', condition: 'if the image has only that program' },
+    ],
   },
   cassandra: {
     checks: [{ title: 'a query at QUORUM', request: /\bconsistency\s+(?:\w+_)?(?:quorum|all)\b/i }],
-    alternative: TCP_CHECK,
+    // A node opens its client port only after it has joined the ring.
+    alternatives: [{ kind: 'tcpSocket', port: 'the storage port' }],
   },
   hazelcast: {
     checks: [{ title: 'cluster-safe', request: /\/hazelcast\/health\/cluster-safe/ }],
-    alternative: '/hazelcast/health/node-state',
+    alternatives: [{ kind: 'httpGet', path: '/hazelcast/health/node-state' }],
   },
   nifi: {
     checks: [{ title: "the node's cluster state", request: /\/nifi-api\/controller\/cluster\b/ }],
-    alternative: TCP_CHECK,
+    alternatives: [TCP_CHECK],
   },
 };
 
 /** A test of a response is expected within this many lines after its request. */
 const MAX_TEST_DISTANCE = 10;
 
-/** Returns the first check in a probe's lines that needs a quorum, and a check to use instead. */
+export function listAdvisedProbes(profile: string): readonly AdvisedProbe[] {
+  return RULES[profile]?.alternatives ?? [TCP_CHECK];
+}
+
+export function describeProbe(probe: AdvisedProbe): string {
+  const condition = probe.condition === undefined ? '' : ` (${probe.condition})`;
+  if (probe.kind === 'tcpSocket') return `a tcpSocket probe of ${probe.port}${condition}`;
+  return `${probe.kind === 'httpGet' ? probe.path : probe.command}${condition}`;
+}
+
+/** Returns the first check in a probe's lines that fails on every member during an outage. */
 export function findQuorumCheck(
   profile: string,
   lines: readonly string[],
-): { readonly title: string; readonly alternative: string } | null {
-  const rules = RULES[profile];
-  const found = rules?.checks.find(({ request, test, unless }) =>
+): Pick<QuorumCheck, 'title' | 'flaw'> | undefined {
+  return RULES[profile]?.checks.find(({ request, test, unless }) =>
     lines.some(
       (line, index) =>
         request.test(line) &&
@@ -224,5 +265,4 @@ export function findQuorumCheck(
           true),
     ),
   );
-  return rules && found ? { title: found.title, alternative: rules.alternative } : null;
 }

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { stringify } from 'yaml';
+import { listAdvisedProbes } from '../../../src/cli/profiles/liveness-probes.ts';
 import { PROFILES } from '../../../src/profiles/index.ts';
 import { runInject } from './fixtures.ts';
 import { formatSet } from './small-set.ts';
@@ -44,6 +45,8 @@ const CHECKS: Readonly<Record<string, readonly [needQuorum: string[], harmless: 
     [
       '/health',
       '/health?serializable=false',
+      '/health?serializable=true',
+      '/health?exclude=NOSPACE',
       '/readyz',
       'etcdctl --endpoints=localhost:2379 endpoint health',
       'ETCDCTL_API=3 etcdctl get foo',
@@ -93,6 +96,16 @@ for (const profile of PROFILES.keys()) {
       warns(formatSet({ image: 'server', livenessProbe: createProbe(check) }), profile),
     );
     assert.deepEqual(warned, needQuorum);
+  });
+
+  test(`${profile}: the advised liveness probes get no warning`, () => {
+    for (const probe of listAdvisedProbes(profile)) {
+      const livenessProbe =
+        probe.kind === 'tcpSocket'
+          ? { tcpSocket: { port: 8080 } }
+          : createProbe(probe.kind === 'httpGet' ? probe.path : probe.command);
+      assert.equal(warns(formatSet({ image: 'server', livenessProbe }), profile), false);
+    }
   });
 }
 

@@ -75,7 +75,7 @@ export async function buildSecuredEtcd({ ca, cert, key }: Credentials): Promise<
   };
 }
 
-async function buildNewestProgram(): Promise<string> {
+export async function buildNewestProgram(): Promise<string> {
   const program = join(getWorkspace().directory, 'etcd-program');
   const sources = fileURLToPath(new URL('./', import.meta.url));
   await runDownload('go', [

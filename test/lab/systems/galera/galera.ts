@@ -32,6 +32,8 @@ async function prepare(place: Place): Promise<void> {
   await run('mariadb-install-db', [
     '--no-defaults',
     `--datadir=${data}`,
+    // A starting server deletes the temporary tables of any other server that shares this directory.
+    `--tmpdir=${place.directory}`,
     '--auth-root-authentication-method=normal',
     '--skip-test-db',
     '--user=root',
@@ -54,9 +56,10 @@ async function readStatus(place: Place, name: string): Promise<string | null> {
 function renderConfig({ directory, pod, fabric }: Place): string {
   const members = fabric.pods.map(({ address }) => address).join(',');
   return [
+    '[client-server]',
+    `socket=${join(directory, 'socket')}`,
     '[mysqld]',
     `datadir=${join(directory, 'data')}`,
-    `socket=${join(directory, 'socket')}`,
     `pid-file=${join(directory, 'pid')}`,
     'bind-address=0.0.0.0',
     'binlog_format=ROW',
