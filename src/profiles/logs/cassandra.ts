@@ -1,4 +1,5 @@
 import type { LogRules } from '../../model/log-schema.ts';
+import { REPLACE_PODS } from '../../problems/restart-steps.ts';
 import { createStep, VOLUME_REPAIR_HINT } from '../../problems/steps.ts';
 import { GUIDES } from '../recovery-guides.ts';
 import {
@@ -63,7 +64,17 @@ export const CASSANDRA_LOG_RULES: LogRules = {
         VOLUME_REPAIR_HINT,
         createStep(
           'discard-data',
-          'Start only {pod} once with -Dcassandra.commitlog.ignorereplayerrors=true, which skips what it cannot read.',
+          'Start only the damaged nodes once with -Dcassandra.commitlog.ignorereplayerrors=true, which skips what they cannot read. The next steps do that.',
+        ),
+        createStep('change-template', 'Add that option to JVM_EXTRA_OPTS in the pod template.'),
+        REPLACE_PODS,
+        createStep(
+          'change-template',
+          'Wait until nodetool status shows those nodes as UN, and remove the option from the pod template.',
+        ),
+        createStep(
+          'restart',
+          'Then restart {pods} once more, one pod at a time, so that the option no longer applies.',
         ),
         createStep('configure', 'Run nodetool repair --full when all nodes are up.'),
       ),

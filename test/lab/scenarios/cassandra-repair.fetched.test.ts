@@ -102,6 +102,12 @@ test('the remedy for corrupt commit logs loses no write that a replica can still
   jvmOptions = [option];
   await startAll();
   await waitUntilServing();
+  jvmOptions = [];
+  for (const { server } of members) {
+    await server.stop('SIGTERM');
+    await server.start();
+    await waitUntilServing();
+  }
   await apply(first, "SELECT name FROM k.rows WHERE name = 'none'");
   await cassandra.runNodetool(first, repair);
   for (const member of members) {
