@@ -203,7 +203,12 @@ const advice = z
       recoveryGuide: sentence
         .optional()
         .describe(
-          "The URL of the system's own procedure for members that have lost their data or must give it up.",
+          "The URL of the system's own procedure for the case that a majority has lost its data.",
+        ),
+      replacementGuide: sentence
+        .optional()
+        .describe(
+          "The URL of the system's own procedure for replacing one member of a working cluster. It must not force a quorum.",
         ),
       givesUp: optional.describe(
         'A phrase that says when a server without a majority stops serving, such as "after its election timeout". It must start with "after" or "when".',

@@ -30,6 +30,7 @@ export const cassandra: Profile = {
     ...DEFAULT_TROUBLESHOOTING_HINTS,
     givesUp: 'when its failure detector marks the others as down (phi_convict_threshold)',
     recoveryGuide: GUIDES.cassandraReplaceNode,
+    replacementGuide: GUIDES.cassandraReplaceNode,
     withoutQuorum:
       'The Cassandra nodes do not reach one another: queries that need more than one replica fail.',
     rolloutWithClientData:

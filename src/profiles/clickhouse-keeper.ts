@@ -30,6 +30,7 @@ export const clickhouseKeeper: Profile = {
       'Use pod names instead of IP addresses as the hostname in raft_configuration, because Keeper resolves a name for each connection.',
     givesUp: 'after an election timeout without a heartbeat (1 to 2 s)',
     recoveryGuide: GUIDES.clickhouseKeeperRecovery,
+    replacementGuide: GUIDES.clickhouseKeeperReconfiguration,
     withoutQuorum:
       'Keeper has no leader: it serves no client, and replicated tables of ClickHouse turn read-only.',
   },

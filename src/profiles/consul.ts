@@ -32,6 +32,7 @@ export const consul: Profile = {
       'Run consul operator raft list-peers -stale to see the stored addresses. Consul updates an address when the server rejoins with the same node ID.',
     givesUp: 'after an election timeout without a heartbeat (1 to 2 s, times raft_multiplier)',
     recoveryGuide: GUIDES.consulRecovery,
+    replacementGuide: GUIDES.consulReplaceServer,
     withoutQuorum:
       'Consul has no leader: it refuses writes and consistent reads; stale reads and DNS keep working.',
     rolloutWithoutStatus:

@@ -108,6 +108,7 @@ export const elasticsearch: Profile = {
       "Wait until Java's cache of the old address has expired (es.networkaddress.cache.ttl, 60 s by default).",
     givesUp: 'after three failed checks of 10 s each (cluster.fault_detection)',
     recoveryGuide: GUIDES.elasticsearchNodeTool,
+    replacementGuide: GUIDES.elasticsearchAddNode,
     withoutQuorum: 'Elasticsearch has no elected master: it refuses writes and changes to indices.',
     acceptWorkAgain: formatOutageRemedies('disk-watermark', 'cluster-read-only'),
     rejectedLogin:

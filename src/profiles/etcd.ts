@@ -35,6 +35,7 @@ export const etcd: Profile = {
     givesUp: 'after its election timeout (--election-timeout, 1 s by default)',
     acceptWorkAgain: formatOutageRemedies('database-full'),
     recoveryGuide: GUIDES.etcdRecovery,
+    replacementGuide: GUIDES.etcdReplaceMember,
     withoutQuorum: 'etcd refuses writes and linearizable reads.',
   },
   status: {

@@ -31,6 +31,7 @@ export const galera: Profile = {
     ...DEFAULT_TROUBLESHOOTING_HINTS,
     givesUp: 'after evs.suspect_timeout (5 s by default)',
     recoveryGuide: GUIDES.galeraBootstrap,
+    replacementGuide: GUIDES.galeraStateTransfer,
     withoutQuorum:
       'Every Galera node becomes non-primary and refuses queries with "WSREP has not yet prepared node for application use".',
   },

@@ -30,6 +30,7 @@ export const kafkaKraft: Profile = {
     ...DEFAULT_TROUBLESHOOTING_HINTS,
     givesUp: 'after controller.quorum.fetch.timeout.ms (2 s by default)',
     recoveryGuide: GUIDES.kafkaReplaceDisk,
+    replacementGuide: GUIDES.kafkaReplaceDisk,
     withoutQuorum:
       'Kafka elects no partition leaders and accepts no new topics or brokers; existing leaders keep serving.',
     rolloutWithClientData:

@@ -28,6 +28,7 @@ export const nats: Profile = {
     resolvesNames: 'NATS resolves names again for each attempt to connect a route',
     givesUp: 'after 4 to 9 s without a heartbeat of the meta leader',
     recoveryGuide: GUIDES.natsRescue,
+    replacementGuide: GUIDES.natsPeers,
     withoutQuorum:
       'JetStream cannot create streams or store messages; core NATS keeps working between connected servers.',
     rolloutWithClientData:

@@ -1,6 +1,5 @@
 import type { Profile } from '../model/profile.ts';
 import { elasticsearch } from './elasticsearch.ts';
-import { GUIDES } from './recovery-guides.ts';
 
 /**
  * OpenSearch has the transport and coordination of Elasticsearch 7.10 (`ConnectionProfile`,
@@ -17,7 +16,6 @@ export const opensearch: Profile = {
     staleAddress: null,
     // OpenSearch has no file realm, and a node that has not joined answers with HTTP status 503.
     rejectedLogin: 'The user needs the permissions of the action group cluster_monitor.',
-    recoveryGuide: GUIDES.opensearchRestore,
     withoutQuorum:
       'OpenSearch has no elected cluster manager: it refuses writes and changes to indices.',
   },

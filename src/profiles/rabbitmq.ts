@@ -30,7 +30,8 @@ export const rabbitmq: Profile = {
     memberList: 'cluster_formation in rabbitmq.conf, or rabbitmqctl join_cluster',
     ...DEFAULT_TROUBLESHOOTING_HINTS,
     givesUp: 'after net_ticktime (60 s by default)',
-    recoveryGuide: GUIDES.rabbitmqResetNode,
+    recoveryGuide: GUIDES.rabbitmqRemoveNode,
+    replacementGuide: GUIDES.rabbitmqResetNode,
     withoutQuorum:
       'Quorum queues are unavailable, and clients cannot declare queues or exchanges. Before RabbitMQ 4.3, every node pauses if pause_minority is set.',
     rolloutWithClientData:

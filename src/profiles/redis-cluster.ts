@@ -38,6 +38,7 @@ export const redisCluster: Profile = {
     joinCluster: `If the other pods have a cluster, add this node with redis-cli --cluster add-node ADDRESS:PORT MEMBER:PORT, or with CLUSTER MEET. If it has lost its volume, first try to restore that volume, and otherwise follow Redis' guide to adding a replica (${GUIDES.redisAddReplica}). If no pod has ever had a cluster, run redis-cli --cluster create.`,
     givesUp: 'after cluster-node-timeout (15 s by default)',
     recoveryGuide: GUIDES.redisCluster,
+    replacementGuide: GUIDES.redisCluster,
     withoutQuorum: 'Redis Cluster answers CLUSTERDOWN to every query.',
     rejectedLogin: ACCEPT_NEW_PASSWORD,
     acceptWorkAgain: ACCEPT_WRITES_AGAIN,

@@ -32,6 +32,7 @@ export const redisSentinel: Profile = {
     stalePrimary:
       "Check that the current master has your data, because the replica will copy it. Then run REPLICAOF ADDRESS PORT on this pod's Redis server, with the master's new address and port.",
     recoveryGuide: GUIDES.redisSentinel,
+    replacementGuide: GUIDES.redisSentinel,
     withoutQuorum: 'No sentinel can start a failover; the Redis servers keep running.',
     rejectedLogin: `${ACCEPT_NEW_PASSWORD} Each sentinel also needs \`SENTINEL SET MASTER-NAME auth-pass NEW\` and, if the sentinels have that password too, \`SENTINEL CONFIG SET sentinel-pass NEW\`. If Sentinel and Redis have different passwords, create one ACL user on both, and use that login.`,
     rejoinPrimary:

@@ -32,6 +32,7 @@ export const vault: Profile = {
     givesUp:
       'after an election timeout without a heartbeat (a few seconds, multiplied by performance_multiplier)',
     recoveryGuide: GUIDES.vaultRecovery,
+    replacementGuide: GUIDES.vaultPeers,
     withoutQuorum: 'Vault has no active node: every request that needs storage fails.',
   },
   status: {

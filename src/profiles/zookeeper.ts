@@ -53,6 +53,7 @@ export const zookeeper: Profile = {
       'If the check sends ruok, add ruok to 4lw.commands.whitelist, which allows only srvr by default.',
     ambientElections: QUORUM_TLS_REMEDY,
     recoveryGuide: GUIDES.zookeeperRecovery,
+    replacementGuide: GUIDES.zookeeperRecovery,
     withoutQuorum: 'ZooKeeper serves no clients until a majority is back.',
   },
   status: { protocol: SRVR_PROTOCOL, port: 'client' },

@@ -165,7 +165,7 @@ const PROCEDURES = {
     ),
     createStep(
       'follow-guide',
-      "Then choose the side to keep, and follow the system's own procedure for the members of the other side (GUIDE). Writes that only the other side accepted must be restored from the backup.",
+      "Then choose the side to keep, and replace each member of the other side with the system's own procedure for one member (GUIDE). Do not use its procedure for a lost majority, which would make that side a cluster again. Writes that only the other side accepted must be restored from the backup.",
     ),
   ],
   'voter-lists-differ': [

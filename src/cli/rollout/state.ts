@@ -231,7 +231,7 @@ export function buildRolloutState(
     causes: diagnosis.causes,
     rejoinRisks: listRejoinRisks(inspection),
     unreadKinds: inspection.collection.unreadKinds,
-    discardData: advice.discardData ?? referToProcedure(advice.recoveryGuide),
+    discardData: advice.discardData ?? referToProcedure(advice.replacementGuide),
     advice: {
       withoutStatus: advice.rolloutWithoutStatus ?? null,
       uncheckedData: mayHoldData ? (advice.rolloutWithClientData ?? null) : null,

@@ -1,5 +1,6 @@
 import type { LogRules } from '../../model/log-schema.ts';
 import { createStep } from '../../problems/steps.ts';
+import { GUIDES } from '../recovery-guides.ts';
 import {
   createJvmOptionSignature,
   DATA_DIR_NOT_WRITABLE,
@@ -22,9 +23,9 @@ const LEFT = /current \[\]\}|(?:master|manager) not discovered/.source;
 
 /**
  * Returns the patterns that identify problems in the log of Elasticsearch, or of OpenSearch, which calls the
- * master a cluster manager. The two have different guides.
+ * master a cluster manager. OpenSearch has Elasticsearch's node tool under another name, and does not document it.
  */
-export function createSearchLogRules(recoveryGuide: string): LogRules {
+export function createSearchLogRules(nodeTool: string): LogRules {
   return {
     started: STARTED,
     joined: JOINED,
@@ -61,7 +62,7 @@ export function createSearchLogRules(recoveryGuide: string): LogRules {
         ...defineRebuild({
           before:
             'Find the faulty side first: compare cluster_uuid in GET / and _cat/indices on every node. If the master nodes lost their data, restore their volumes.',
-          recovery: `Empty no node while an index is red or missing, because that node may have the only copy of a shard. If the original volumes are gone, follow the system's own procedure completely (${recoveryGuide}).`,
+          recovery: `Empty no node while an index is red or missing, because that node may have the only copy of a shard. If the original volumes are gone, follow Elasticsearch's procedure completely, with the program ${nodeTool} (${GUIDES.elasticsearchNodeTool}).`,
         }),
         onlyWhileOut: true,
         suspected: true,

@@ -5,7 +5,6 @@
 import type { LogRules } from '../../model/log-schema.ts';
 import type { Profile } from '../../model/profile.ts';
 import { PROFILES } from '../index.ts';
-import { GUIDES } from '../recovery-guides.ts';
 import { CASSANDRA_LOG_RULES } from './cassandra.ts';
 import { CLICKHOUSE_KEEPER_LOG_RULES } from './clickhouse-keeper.ts';
 import { createSearchLogRules } from './elasticsearch.ts';
@@ -20,11 +19,11 @@ const LOG_RULES: Readonly<Record<string, LogRules>> = {
   zookeeper: ZOOKEEPER_LOG_RULES,
   cassandra: CASSANDRA_LOG_RULES,
   'clickhouse-keeper': CLICKHOUSE_KEEPER_LOG_RULES,
-  elasticsearch: createSearchLogRules(GUIDES.elasticsearchNodeTool),
+  elasticsearch: createSearchLogRules('elasticsearch-node'),
   etcd: ETCD_LOG_RULES,
   'kafka-kraft': KAFKA_LOG_RULES,
   nifi: NIFI_LOG_RULES,
-  opensearch: createSearchLogRules(GUIDES.opensearchRestore),
+  opensearch: createSearchLogRules('opensearch-node'),
   rabbitmq: RABBITMQ_LOG_RULES,
   'redis-cluster': REDIS_LOG_RULES,
   'redis-sentinel': REDIS_LOG_RULES,

@@ -84,7 +84,7 @@ export const RABBITMQ_LOG_RULES: LogRules = {
         createStep('back-up', 'Back up both volumes, because either node may have the only copy.'),
         createStep(
           'follow-guide',
-          `Then follow RabbitMQ's procedures for the faulty node (${GUIDES.rabbitmqResetNode}) and for the replicas of its quorum queues (${GUIDES.rabbitmqQueueMembers}).`,
+          `Then follow RabbitMQ's procedures for the faulty node (${GUIDES.rabbitmqResetNode}), for its removal from the cluster (${GUIDES.rabbitmqRemoveNode}) and for the replicas of its quorum queues (${GUIDES.rabbitmqQueueMembers}).`,
         ),
       ),
       changesData: true,

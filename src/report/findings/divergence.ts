@@ -111,7 +111,7 @@ export function buildDivergenceFinding(
 
 function listRepairSteps(
   minority: readonly string[],
-  { discardData, recoveryGuide }: TroubleshootingAdvice,
+  { discardData, replacementGuide }: TroubleshootingAdvice,
 ): Step[] {
   const [first = '', ...others] = minority;
   const condition = 'If the majority has the data that you want to keep, then';
@@ -120,7 +120,7 @@ function listRepairSteps(
     'Back up the data of all members, because each side can hold writes that the other lacks. Restart no member before that.',
   );
   if (discardData === undefined) {
-    const text = `${condition} ${referToProcedure(recoveryGuide)} for ${formatNameList(minority)}.`;
+    const text = `${condition} ${referToProcedure(replacementGuide)} for ${formatNameList(minority)}.`;
     return [backup, createStep('follow-guide', text)];
   }
   const repetition =

@@ -44,7 +44,9 @@ export function findSplitBrain(context: AnalysisContext): DiagnosedProblem[] {
           ? 'The members have different voter lists, so each side of the split brain has a majority according to its own list.'
           : 'The groups of members were bootstrapped as separate clusters and have different cluster IDs.',
       steps: [
-        ...listCauseSteps('split-brain', { GUIDE: context.profile.advice.recoveryGuide ?? null }),
+        ...listCauseSteps('split-brain', {
+          GUIDE: context.profile.advice.replacementGuide ?? null,
+        }),
         createStep(
           'note',
           'The runbook section QuorumTwoLeaders says more (quorum-probe explain QuorumTwoLeaders).',
