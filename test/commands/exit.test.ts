@@ -78,7 +78,7 @@ for (const [command, fault] of [
       NODE_OPTIONS: `--import=${pathToFileURL(preload)}`,
     });
     assert.deepEqual([status, stdout], [2, '']);
-    assert.match(stderr, INTERNAL_ERROR);
+    assert.match(stderr.replace(/^quorum-probe: looking up .*\n/, ''), INTERNAL_ERROR);
     await kubectl.assertNoChildRuns();
   });
 }

@@ -86,3 +86,11 @@ test('rollout masks its password in the errors of the cluster', (t) => {
   );
   assert.match(stderr, /\*\*\* is wrong/);
 });
+
+test('without a terminal, rollout prints its progress as lines, and --may-stop prints none', (t) => {
+  const { environment } = writeKubectl(t, { cases: 'get*) exit 1 ;;' });
+  const runRollout = (...args: string[]) =>
+    built.run(['rollout', 'sts/zookeeper', ...args], environment).stderr;
+  assert.match(runRollout(), /^quorum-probe: looking up \S+\n/);
+  assert.doesNotMatch(runRollout('--may-stop=zookeeper-0'), /looking up/);
+});

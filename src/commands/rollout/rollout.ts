@@ -39,7 +39,8 @@ export async function rollout(args: readonly string[], io: RolloutIo): Promise<n
 
 async function runUntilInterrupted(args: readonly string[], io: RolloutIo): Promise<number> {
   const given = await readRolloutArguments(args);
-  const dependencies = createDataCollectionDependencies(given.flags, (text) => io.progress?.(text));
+  const showProgress = io.progress ?? (given.mayStop === null ? printEachOnce(io) : () => {});
+  const dependencies = createDataCollectionDependencies(given.flags, showProgress);
   const target = { kind: 'statefulset', name: given.name } as const;
   const overrides = await addPodLogin(dependencies.kubectl, target, given.overrides, {
     onFound: (message) => printError(message, io),
@@ -85,6 +86,15 @@ async function runUntilInterrupted(args: readonly string[], io: RolloutIo): Prom
     await Promise.allSettled([cluster.interrupt()]);
     dependencies.kubectl.end();
   }
+}
+
+/** The plan can take half a minute, during which a Job's log would stay empty. Later inspections repeat the messages. */
+function printEachOnce(io: RolloutIo): (text: string) => void {
+  const printed = new Set<string>();
+  return (text) => {
+    if (!printed.has(text)) printError(text, io);
+    printed.add(text);
+  };
 }
 
 async function finishHandover(
