@@ -13,7 +13,7 @@ import { showsFault } from './change-evidence.ts';
 import type { ChangeContext } from './change-members.ts';
 import type { AnalysisContext } from './evaluate-member.ts';
 import { adviseReplacingOutdatedPods } from './pod-replacement.ts';
-import { classifyEvidence, isWarningOrCritical, mayDiscardWrites, shareMember } from './ranking.ts';
+import { isWarningOrCritical, mayDiscardWrites, risksData, shareMember } from './ranking.ts';
 import type { DiagnosedProblem } from './schema.ts';
 
 const AWAIT_EVIDENCE = createStep(
@@ -53,7 +53,7 @@ export function addChanges(
   // The plan for a lone writer continues with the next cause after its backup.
   const next = inserted.find((cause) => !mayDiscardWrites(cause));
   const withLikely = inserted.map((cause) =>
-    cause !== next || isChange(cause) || classifyEvidence(cause, analysis) === 'data-risk'
+    cause !== next || isChange(cause) || risksData(cause, analysis)
       ? cause
       : adviseReplacingOutdatedPods(cause, context),
   );
@@ -88,7 +88,7 @@ function insertLikelyChanges(
     advisesChangingData(first, analysis.profile) &&
     changes.some((change) => shareMember(change, first));
   const staysFirst =
-    classifyEvidence(first, analysis) === 'data-risk' ||
+    risksData(first, analysis) ||
     (!isRepair && (first.certainty === 'confirmed' || hasRole(first.code, 'cause')));
   return explained.toSpliced(staysFirst ? 1 : 0, 0, ...changes);
 }

@@ -21,10 +21,10 @@ import { type AnalysisContext, findLoggedSignature } from './evaluate-member.ts'
 import { assessClusterState, fitRemedy } from './fit-remedies.ts';
 import { protectLastCopies } from './last-copy.ts';
 import {
-  classifyEvidence,
   deferRemedy,
   isWarningOrCritical,
   mayDiscardWrites,
+  risksData,
   shareMember,
 } from './ranking.ts';
 import type { DiagnosedProblem, Health } from './schema.ts';
@@ -51,7 +51,7 @@ function putAwaitedFirst(
   context: AnalysisContext,
 ): readonly DiagnosedProblem[] {
   const [first, ...others] = causes;
-  if (first === undefined || classifyEvidence(first, context) === 'data-risk') return causes;
+  if (first === undefined || risksData(first, context)) return causes;
   const named = others.filter(
     (one) => one.severity === 'critical' && !one.follows && !hasRole(one.code, 'state', 'symptom'),
   );
@@ -91,7 +91,7 @@ function markIndependentCauses(
 ): readonly DiagnosedProblem[] {
   const first = causes.find(isWarningOrCritical);
   // The remedy for a risk to data forbids the restarts that the other remedies may advise.
-  if (first === undefined || classifyEvidence(first, context) === 'data-risk') return causes;
+  if (first === undefined || risksData(first, context)) return causes;
   const isIndependent = (cause: DiagnosedProblem): boolean => {
     const affected = context.members.filter(({ name }) => cause.members.includes(name));
     const isQuoted =

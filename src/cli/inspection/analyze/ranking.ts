@@ -3,7 +3,7 @@
  * logged or inferred. `change-ranking.ts` adds the changes, of which those that only coincide in time come last.
  */
 
-import { createStep, hasAction } from '../../../problems/steps.ts';
+import { createStep } from '../../../problems/steps.ts';
 import { hasRole, hasTrait } from '../../problems/causes.ts';
 import {
   type AnalysisContext,
@@ -37,32 +37,29 @@ export interface Candidate {
   readonly isMisreadAs?: ((other: DiagnosedProblem) => boolean) | undefined;
 }
 
-const EVIDENCE_ORDER = ['data-risk', 'observed', 'indirect'] as const;
-type Evidence = (typeof EVIDENCE_ORDER)[number];
-
 /** Returns true if a server has writes that a repair would discard. The profiles define the code of a standalone server. */
 export function mayDiscardWrites({ code, severity, certainty }: DiagnosedProblem): boolean {
   const isStandalone = code === 'standalone-mode' && certainty === 'confirmed';
   return severity === 'critical' && (isStandalone || hasTrait(code, 'discards-writes'));
 }
 
-export function classifyEvidence(
-  cause: DiagnosedProblem,
-  context: AnalysisContext,
-  layer?: Layer,
-): Evidence {
-  const { code, severity, certainty } = cause;
-  if (mayDiscardWrites(cause)) return 'data-risk';
-  if (hasTrait(code, 'risks-data') && context.members.some(mayCommit)) return 'data-risk';
-  if (isOnlyLogged(cause, context) || isRepairBlocked(cause, context)) return 'indirect';
-  const isFault =
-    hasRole(code, 'cause') || (hasRole(code, 'last-step') && certainty === 'confirmed');
-  return layer === 'origin' || (isFault && severity === 'critical') ? 'observed' : 'indirect';
+/** Returns true if data can be lost while the cause is left alone. A member whose state is unknown may commit. */
+export function risksData(cause: DiagnosedProblem, { members }: AnalysisContext): boolean {
+  const mayCommit = members.some(
+    (one) => isInQuorum(one) !== false || getDataRole(one) === 'primary',
+  );
+  return mayDiscardWrites(cause) || (hasTrait(cause.code, 'risks-data') && mayCommit);
 }
 
-/** A member whose state is unknown may be a side that commits. */
-function mayCommit(member: EvaluatedMember): boolean {
-  return isInQuorum(member) !== false || getDataRole(member) === 'primary';
+/** Among the causes that were only logged or inferred, one that keeps a member out precedes a warning. */
+function getRank({ cause, layer }: Candidate, context: AnalysisContext): number {
+  const { code, severity, certainty } = cause;
+  if (risksData(cause, context)) return 0;
+  const isFault =
+    hasRole(code, 'cause') || (hasRole(code, 'last-step') && certainty === 'confirmed');
+  const isObserved = layer === 'origin' || (isFault && severity === 'critical');
+  if (isObserved && !isOnlyLogged(cause, context)) return 1;
+  return severity === 'critical' ? 2 : 3;
 }
 
 /** Returns true for a known error that a server has logged about itself, and from which it has not recovered. */
@@ -84,25 +81,18 @@ function isInferredFrom(
 ): boolean {
   const isInference = cause.certainty === 'suspected' || !hasRole(cause.code, 'cause');
   // Failed elections and broken syncs show in every member, whichever server has caused them.
-  const isAboutEnsemble =
-    hasTrait(cause.code, 'risks-data') && classifyEvidence(cause, context) !== 'data-risk';
+  const isAboutEnsemble = hasTrait(cause.code, 'risks-data') && !risksData(cause, context);
   return isInference && !mayDiscardWrites(cause) && (isAboutEnsemble || shareMember(cause, error));
 }
 
 /** Moves the errors that the servers have logged themselves ahead of any inference about the same members. */
 function putOwnErrorsFirst(sorted: readonly Candidate[], context: AnalysisContext): Candidate[] {
-  const errors = sorted.filter(
-    ({ cause }) => isOwnError(cause, context.members) && !isRepairBlocked(cause, context),
-  );
+  const errors = sorted.filter(({ cause }) => isOwnError(cause, context.members));
   const withErrors = sorted.flatMap((one) => [
     ...errors.filter((error) => isInferredFrom(one.cause, error.cause, context)),
     one,
   ]);
   return [...new Set(withErrors)];
-}
-
-function isRepairBlocked({ steps }: DiagnosedProblem, { isQuorumLost }: AnalysisContext): boolean {
-  return isQuorumLost && hasAction(steps, 'restore-quorum');
 }
 
 /** The log of a stopped server gives the reason for an observed exit, but a running server may have recovered. */
@@ -124,21 +114,20 @@ export function rankCauses(
   found: readonly Candidate[],
   context: AnalysisContext,
 ): DiagnosedProblem[] {
-  const getRank = ({ cause, layer }: Candidate): number =>
-    EVIDENCE_ORDER.indexOf(classifyEvidence(cause, context, layer));
   const candidates = found
     .filter(
       (one, index) =>
         one.layer !== 'guess' ||
         !found.some((other, at) => refutesGuess(other, one, at < index, context)),
     )
-    .map((one) => (getRank(one) === 0 ? one : withdrawMisreading(one, found)));
+    .map((one) => (risksData(one.cause, context) ? one : withdrawMisreading(one, found)));
   const possible = putOwnErrorsFirst(
-    candidates.filter(isPossibleRoot).sort((a, b) => getRank(a) - getRank(b)),
+    candidates.filter(isPossibleRoot).sort((a, b) => getRank(a, context) - getRank(b, context)),
     context,
   );
   const roots = possible.filter(
-    (one, index) => getRank(one) === 0 || !isExplained(one, possible.slice(0, index), context),
+    (one, index) =>
+      risksData(one.cause, context) || !isExplained(one, possible.slice(0, index), context),
   );
   const relevant = candidates.filter(({ layer }) => layer !== 'aside');
   const symptoms = relevant.filter((one) => !roots.includes(one));

@@ -228,3 +228,27 @@ for (const [situation, problem, knownVoters, isAlone] of [
     if (isAlone) assert.match(causes[0]?.remedy ?? '', /back up.*Continue only after the backup/);
   });
 }
+
+test('an inferred outage of a member precedes a warning about the same member', async (t) => {
+  const report = (code: 'stale-peer-address' | 'isolated', severity: 'warning' | 'critical') =>
+    ({
+      code,
+      severity,
+      certainty: severity === 'warning' ? 'confirmed' : 'suspected',
+      summary: '',
+      cause: '',
+      remedy: 'Check the network.',
+      evidence: [],
+    }) as const;
+  const { causes } = await diagnoseSaved(t, 'istio-healthy-readme-install', (pod) => ({
+    ...pod,
+    ...(pod.server?.status.role === 'leader' && {
+      report: pod.report && { ...pod.report, verdict: 'broken' },
+      sidecarFindings: [report('stale-peer-address', 'warning'), report('isolated', 'critical')],
+    }),
+  }));
+  assert.deepEqual(
+    causes.slice(0, 2).map(({ code }) => code),
+    ['isolated', 'stale-peer-address'],
+  );
+});
