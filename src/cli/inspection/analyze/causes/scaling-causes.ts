@@ -6,6 +6,7 @@ import { joinWithAnd } from '../../../../util/pure/lists.ts';
 import { formatNamespaceFlag, quoteShellArgument } from '../../../../util/pure/shell.ts';
 import { listCauseSteps } from '../../../problems/cause-remedies.ts';
 import { listUnstartedVoterSteps } from '../../../profiles/etcd-members.ts';
+import { createVoterRemoval } from '../../../profiles/zookeeper-members.ts';
 import type { CollectedPod } from '../../collect/collection.ts';
 import { formatVoters, includesMember } from '../../collect/member-lists.ts';
 import { hasExitedWithError } from '../containers.ts';
@@ -74,7 +75,9 @@ export function findScaledDownVoters(context: AnalysisContext): DiagnosedProblem
         'The StatefulSet was scaled to fewer replicas than there are configured voters, so the removed pods count as failed voters.',
       cause:
         "kubectl scale does not change the servers' voter list. Pods whose readiness comes from quorum-probe may also stay ready without a quorum, because the sidecar expects the missing pods to return.",
-      steps: adviseScalingUp(first, replicas, removed.length, context),
+      steps:
+        adviseRemoval(removed, remaining, context) ??
+        adviseScalingUp(first, replicas, removed.length, context),
       evidence,
     }),
   ];
@@ -92,12 +95,46 @@ function adviseUnstartedVoter(
   const pod = remaining.find(isLeader) ?? remaining.find(isInQuorum) ?? remaining[0];
   const hasPod = context.members.some((one) => one.name === name && one.phase !== 'Absent');
   if (!pod || hasPod || !configured.includes(pod.name) || configured.includes(name)) return null;
-  const container = findServerContainerState(pod)?.name;
-  const exec = `kubectl exec ${quoteShellArgument(pod.name)}${formatNamespaceFlag(context.namespace)}${container ? ` -c ${quoteShellArgument(container)}` : ''} --`;
+  const exec = formatExec(pod, context);
   const replicas = remaining.length + 1;
   const scale = createStep('restart', `Then scale the StatefulSet to ${replicas} replicas.`);
   const scaling = addScalingCommand([scale], name, replicas, context);
   return listUnstartedVoterSteps(context.profile.name, { name, exec, scaling });
+}
+
+function formatExec(pod: EvaluatedMember, { namespace }: AnalysisContext): string {
+  const container = findServerContainerState(pod)?.name;
+  return `kubectl exec ${quoteShellArgument(pod.name)}${formatNamespaceFlag(namespace)}${container ? ` -c ${quoteShellArgument(container)}` : ''} --`;
+}
+
+/** Fewer voters tolerate no failure, so such a scale-down is probably a mistake. */
+const MIN_REMAINING_VOTERS = 3;
+
+/**
+ * Returns null unless a quorum can remove the voter at run time. Scaling up would then not help, because an
+ * operator that has failed to remove the voter fails again at the next scale-down.
+ */
+function adviseRemoval(
+  removed: readonly string[],
+  remaining: readonly EvaluatedMember[],
+  context: AnalysisContext,
+): Step[] | null {
+  const { hasQuorum, members, profile } = context;
+  const leader = remaining.find((one) => isLeader(one) && one.server?.isMemberListDynamic);
+  const voters = remaining.filter(({ name }) => leader?.list?.voters.includes(name));
+  const name = members.findLast(
+    (one) => removed.includes(one.name) && one.phase === 'Absent',
+  )?.name;
+  const clientPort = profile.ports.find(({ role }) => role === 'client')?.ports[0];
+  if (!hasQuorum || !leader || !name || !clientPort || voters.length < MIN_REMAINING_VOTERS)
+    return null;
+  const removal = createVoterRemoval(profile.name, {
+    name,
+    exec: formatExec(leader, context),
+    clientPort,
+  });
+  const next = `Then run diagnose again. If the scale-down was a mistake, restore ${remaining.length + removed.length} replicas instead.`;
+  return removal && [removal, createStep('note', next)];
 }
 
 /** Reports the last pods of a StatefulSet if no member list includes them and their servers exit. */
