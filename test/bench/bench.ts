@@ -10,7 +10,7 @@ import { measureAccuracy } from '../lab/accuracy/benchmark.ts';
 import { ACCURACY_FLAGS, ACCURACY_HELP, parseAccuracyOptions } from '../lab/accuracy/options.ts';
 import { formatSummary } from '../lab/accuracy/summary.ts';
 import { skipWithout } from '../support/tools.ts';
-import { openBusyNamespace } from './busy-namespace.ts';
+import { benchBusyServers } from './busy.ts';
 import { checkCpuCgroupSupport } from './cpu-cgroup.ts';
 import { benchFleet } from './fleet.ts';
 import { benchInstalled } from './installed.ts';
@@ -20,10 +20,13 @@ import { checkNamespaceSupport } from './network.ts';
 import { imageMajor, measuredMajors, type NodeRelease, nodeRelease } from './node-release.ts';
 import { benchSaturatedNode } from './saturated.ts';
 import { benchScan } from './scan.ts';
+import { benchStart } from './start.ts';
 import { benchCpuLimits } from './throttled.ts';
 
 const PARTS = [
   'installed',
+  'busy',
+  'start',
   'saturated',
   'throttled',
   'scan',
@@ -40,6 +43,8 @@ const FULL = {
   // The warm-up is long because V8 keeps compiling and the heap keeps growing for several minutes.
   // The measurement includes the renewal of the peer connections, which happens every five minutes.
   installed: { warmUpMs: 240_000, durationMs: 120_000 },
+  clientCounts: [0, 1_000, 10_000, 50_000],
+  starts: 15,
   saturated: { warmUpMs: 30_000, runs: 5, durationMs: 80_000 },
   throttledMs: 120_000,
   memory: { scrapes: 6_000, readersSeconds: 60 },
@@ -51,17 +56,19 @@ const FULL = {
 const QUICK: typeof FULL = {
   scan: FULL.scan.map(({ sockets }) => ({ sockets, rounds: 3 })),
   installed: { warmUpMs: 25_000, durationMs: 30_000 },
+  clientCounts: [0, 1_000],
+  starts: 3,
   saturated: { warmUpMs: 20_000, runs: 1, durationMs: 40_000 },
   throttledMs: 20_000,
   memory: { scrapes: 600, readersSeconds: 10 },
   fleet: [{ pods: 100, intervalSeconds: 2, rounds: 4 }],
 };
 
-const HELP = `npm run bench -- [--only installed,saturated,throttled,scan,memory,fleet,accuracy] [--against MAIN] [--quick]
+const HELP = `npm run bench -- [--only installed,busy,start,saturated,throttled,scan,memory,fleet,accuracy] [--against MAIN] [--quick]
   --only LIST     run only these parts; by default all but accuracy, which takes over an hour
-  --against MAIN  another build's dist/main.js, which the parts installed, saturated and memory also measure
+  --against MAIN  another build's dist/main.js, which the parts installed, busy, start, saturated and memory also measure
   --members LIST  the ensemble sizes for the part installed (default: 3,9,30)
-  --seconds W,M   the warm-up and each of the two measurements of the part installed (default: 240,120)
+  --seconds W,M   the warm-up and each of the two measurements of the parts installed and busy (default: 240,120)
   --quick         fewer rounds: shows that it works, its figures are not to be quoted
 
 ${ACCURACY_HELP}`;
@@ -111,24 +118,27 @@ function findUnmetRequirement(parts: ReadonlySet<string>): string | null {
 async function bench(parts: ReadonlySet<string>, plan: typeof FULL): Promise<void> {
   const model = cpus()[0]?.model ?? 'unknown';
   printLine(`Node ${process.versions.node}, Linux ${release()}, ${cpus().length} × ${model}`);
-  if (parts.has('scan')) {
-    const crowd = await openBusyNamespace();
-    try {
-      printLine(`### A full scan\n\n${await benchScan(crowd, plan.scan)}`);
-    } finally {
-      await crowd.close();
-    }
-  }
-  const builds = new Map([['gated probe', BUILT_PROGRAM]]);
+  if (parts.has('scan')) printLine(`### A full scan\n\n${await benchScan(plan.scan)}`);
+  const builds = new Map([['this build', BUILT_PROGRAM]]);
   if (values.against !== undefined) builds.set('the other build', values.against);
+  const [warmUpMs = plan.installed.warmUpMs, durationMs = plan.installed.durationMs] =
+    values.seconds?.split(',').map((seconds) => Number(seconds) * 1_000) ?? [];
   if (parts.has('installed')) {
     const { name, path: node } = await nodeRelease(imageMajor());
-    const [warmUpMs = plan.installed.warmUpMs, durationMs = plan.installed.durationMs] =
-      values.seconds?.split(',').map((seconds) => Number(seconds) * 1_000) ?? [];
     for (const members of values.members.split(',').map(Number)) {
       const table = await benchInstalled({ warmUpMs, durationMs, node, builds, members });
       printLine(`### As installed: ${members} members, ${name}\n\n${table}`);
     }
+  }
+  if (parts.has('busy')) {
+    const { name, path: node } = await nodeRelease(imageMajor());
+    const { clientCounts } = plan;
+    const table = await benchBusyServers({ warmUpMs, durationMs, node, builds, clientCounts });
+    printLine(`### Beside busy servers: ${name}\n\n${table}`);
+  }
+  if (parts.has('start')) {
+    const { name, path: node } = await nodeRelease(imageMajor());
+    printLine(`### Start-up: ${name}\n\n${await benchStart(node, builds, plan.starts)}`);
   }
   if (parts.has('saturated')) {
     const { name, path: node } = await nodeRelease(imageMajor());

@@ -1,5 +1,6 @@
 import { execFile } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 
 const run = promisify(execFile);
@@ -44,6 +45,19 @@ export function readCpuMs(pid: number): number {
   return readdirSync(tasks)
     .map((task) => readFileSync(`${tasks}/${task}/schedstat`, 'latin1').split(' ')[0])
     .reduce((sum, nanoseconds) => sum + Number(nanoseconds) / 1e6, 0);
+}
+
+/** Observes running processes for a time, and returns a lookup of their CPU use in ms per second. */
+export async function measureCpuRates(
+  pids: readonly number[],
+  durationMs: number,
+): Promise<(pid: number) => number> {
+  const before = new Map(pids.map((pid) => [pid, readCpuMs(pid)]));
+  await sleep(durationMs);
+  const rates = new Map(
+    [...before].map(([pid, cpuMs]) => [pid, (readCpuMs(pid) - cpuMs) / (durationMs / 1_000)]),
+  );
+  return (pid) => rates.get(pid) ?? Number.NaN;
 }
 
 /** CPU time of ended children: `cutime` and `cstime` of proc_pid_stat(5), in ticks of 10 ms. */

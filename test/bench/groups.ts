@@ -11,7 +11,7 @@ import {
   startServer,
 } from '../lab/systems/zookeeper/zookeeper.ts';
 import { eventually } from '../support/eventually.ts';
-import { readStartFlags } from '../support/image-flags.ts';
+import { IMAGE_FLAGS, readStartFlags } from '../support/image-flags.ts';
 import { copyImageFiles } from '../support/image-layout.ts';
 import { buildTestProgramCommand, run, startProgram } from '../support/programs.ts';
 import { PORT } from './pod.ts';
@@ -51,7 +51,23 @@ function stageImageFiles(checkout: string): string {
   return app;
 }
 
-/** Each build runs with the Node.js flags and the gate settings of its own checkout. */
+/** Returns the command that starts a build with the files and the Node.js flags of its own image. */
+export function buildImageCommand(node: string, program: string): string[] {
+  const checkout = dirname(dirname(program));
+  return [
+    node,
+    ...readStartFlags(join(checkout, 'package.json')),
+    join(stageImageFiles(checkout), 'dist/main.js'),
+  ];
+}
+
+/** Returns the command of an HTTP server that does nothing else. */
+export function buildBareCommand(node: string): string[] {
+  const source = `require('http').createServer((_, response) => response.end('ok')).listen(${PORT})`;
+  return [node, ...IMAGE_FLAGS, '--input-type=commonjs', '-e', source];
+}
+
+/** Each build runs with the gate settings of its own checkout. */
 export function buildProbeCommand(
   node: string,
   program: string,
@@ -61,9 +77,7 @@ export function buildProbeCommand(
   const checkout = dirname(dirname(program));
   const gate = readFileSync(join(checkout, 'deploy/components/gate/gate.yaml'), 'utf8');
   return [
-    node,
-    ...readStartFlags(join(checkout, 'package.json')),
-    join(stageImageFiles(checkout), 'dist/main.js'),
+    ...buildImageCommand(node, program),
     `--service=${HEADLESS_SERVICE}`,
     `--replicas=${fabric.pods.length}`,
     `--pod-name=${pod.name}`,
@@ -113,7 +127,12 @@ export function removeGroup({ fabric }: Pick<Group, 'fabric'>): void {
 }
 
 function startIn(namespace: string, command: readonly string[]): number {
-  return startProgram(['ip', 'netns', 'exec', namespace, ...command]).pid;
+  return startProgram(inNamespace(namespace)(command)).pid;
+}
+
+/** Returns a function that wraps a command, so that it runs in the named network namespace. */
+export function inNamespace(namespace: string): (command: readonly string[]) => string[] {
+  return (command) => ['ip', 'netns', 'exec', namespace, ...command];
 }
 
 export function listUrls({ pods }: Fabric, path: string): string[] {
@@ -124,6 +143,11 @@ export async function assertServing({
   fabric,
   checkPath,
 }: Pick<Group, 'fabric' | 'checkPath'>): Promise<void> {
+  await fetchFromPods(fabric, checkPath);
+}
+
+/** Returns the joined responses of all pods, and rejects if one of them is an error. */
+export function fetchFromPods(fabric: Fabric, path: string): Promise<string> {
   const curl = ['curl', '-fsS', '--fail-early', '--noproxy', '*', '-m', '10'];
-  await run('ip', ['netns', 'exec', fabric.namespace, ...curl, ...listUrls(fabric, checkPath)]);
+  return run('ip', ['netns', 'exec', fabric.namespace, ...curl, ...listUrls(fabric, path)]);
 }

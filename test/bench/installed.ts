@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createFabric } from '../lab/harness/fabric.ts';
-import { IMAGE_FLAGS } from '../support/image-flags.ts';
 import { isInstalled } from '../support/tools.ts';
-import { readCpuMs } from './cost.ts';
+import { measureCpuRates } from './cost.ts';
 import {
   assertServing,
+  buildBareCommand,
   buildProbeCommand,
   CLIENT_INTERVAL_MS,
   type Group,
@@ -28,7 +28,6 @@ export interface InstalledPlan {
   readonly durationMs: number;
 }
 
-const BARE_SERVER = `require('http').createServer((_, response) => response.end('ok')).listen(${PORT})`;
 const CLIENT_WARM_UP_MS = 20_000;
 const NODE_EXPORTER = 'prometheus-node-exporter';
 /** Debian enables these collectors, which need services that a pod does not have. */
@@ -43,7 +42,7 @@ const HOST_COLLECTORS = ['systemd', 'textfile'];
 export async function benchInstalled(plan: InstalledPlan): Promise<string> {
   const groups: Group[] = [];
   try {
-    const bare = [plan.node, ...IMAGE_FLAGS, '--input-type=commonjs', '-e', BARE_SERVER];
+    const bare = buildBareCommand(plan.node);
     groups.push(
       await startGroup('bare HTTP server', await createFabric('bare', 3), '/readyz', () => bare),
     );
@@ -88,11 +87,13 @@ export async function benchInstalled(plan: InstalledPlan): Promise<string> {
 }
 
 async function measure(groups: readonly Group[], durationMs: number): Promise<string> {
-  const startMs = new Map(groups.flatMap(({ pids }) => pids.map((pid) => [pid, readCpuMs(pid)])));
-  await sleep(durationMs);
+  const getRate = await measureCpuRates(
+    groups.flatMap(({ pids }) => pids),
+    durationMs,
+  );
   const results = groups.map(({ label, pids }) => ({
     label,
-    rates: pids.map((pid) => (readCpuMs(pid) - (startMs.get(pid) ?? 0)) / (durationMs / 1_000)),
+    rates: pids.map(getRate),
     memoriesMiB: pids.map((pid) => statusMiB(pid, 'RssAnon')),
   }));
   const bareRate = median(results[0]?.rates ?? []);

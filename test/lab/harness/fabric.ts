@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { run } from '../../support/programs.ts';
 import { deleteNamespace, getWorkspace } from './workspace.ts';
@@ -55,11 +56,12 @@ const NODE_ADDRESS = '10.96.0.1';
  * Creates `size` pods and the router between them. `label` distinguishes the fabrics of one run.
  * With `inOwnNamespace`, this process's network namespace becomes the router's, so the process can
  * connect to the pods directly. The process must then have been started by `unshare --net`.
+ * With `hasOwnHashTables`, the sockets of one namespace do not slow down the scans in another.
  */
 export async function createFabric(
   label: string,
   size: number,
-  { inOwnNamespace = false } = {},
+  { inOwnNamespace = false, hasOwnHashTables = false } = {},
 ): Promise<Fabric> {
   const { namespace } = getWorkspace();
   const fabric = namespace(`${label}-fabric`);
@@ -72,15 +74,22 @@ export async function createFabric(
   if (inOwnNamespace && Object.keys(networkInterfaces()).length > 0) {
     throw new Error('this network namespace is in use: start the process with unshare --net');
   }
-  const creation = inOwnNamespace ? ['attach', fabric, String(process.pid)] : ['add', fabric];
-  await run('ip', ['netns', ...creation]);
+  if (inOwnNamespace) await run('ip', ['netns', 'attach', fabric, String(process.pid)]);
+  else await addNamespace(fabric, hasOwnHashTables);
   await run(
     'ip',
     ['-n', fabric, '-batch', '-'],
     `link set lo up\naddress add ${NODE_ADDRESS}/32 dev lo\n`,
   );
   await run('ip', ['netns', 'exec', fabric, 'tee', '/proc/sys/net/ipv4/ip_forward'], '1');
-  for (const pod of pods) await attach(fabric, pod);
+  for (const pod of pods) {
+    await addNamespace(pod.namespace, hasOwnHashTables);
+    await connect(fabric, pod, {
+      routerInterface: getInterfaceName(pod),
+      podInterface: 'eth0',
+      route: 'default',
+    });
+  }
 
   const drop = async (rules: readonly (readonly string[])[]): Promise<NetworkFault> => {
     await updateDropRules(fabric, '-I', rules);
@@ -178,13 +187,15 @@ function getGateway({ address }: Pod): string {
   return address.replace(/\d+$/, '1');
 }
 
-async function attach(fabric: string, pod: Pod): Promise<void> {
-  await run('ip', ['netns', 'add', pod.namespace]);
-  await connect(fabric, pod, {
-    routerInterface: getInterfaceName(pod),
-    podInterface: 'eth0',
-    route: 'default',
-  });
+/**
+ * All namespaces of a host normally share one hash table of TCP connections, which each scan walks. Since
+ * Linux 6.1, a setting of the creating namespace gives a new one its own table, here of the host's size.
+ */
+async function addNamespace(name: string, hasOwnHashTable: boolean): Promise<void> {
+  if (!hasOwnHashTable) return void (await run('ip', ['netns', 'add', name]));
+  const entries = Math.abs(Number(readFileSync('/proc/sys/net/ipv4/tcp_ehash_entries', 'latin1')));
+  const script = `echo ${entries} > /proc/sys/net/ipv4/tcp_child_ehash_entries && ip netns add "$0"`;
+  await run('unshare', ['--net', 'sh', '-c', script, name]);
 }
 
 interface VethPair {
