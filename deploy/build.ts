@@ -25,13 +25,41 @@ const DEFINE_REQUIRE = `import { createRequire as createBundleRequire } from 'no
 const require = createBundleRequire(import.meta.url);`;
 
 /**
- * Express loads body-parser only to export it as `express.json` and similar functions. The sidecar
- * parses no request bodies, and that package's character tables would stay in memory as source text.
+ * The modules that a package loads at its start for features that the sidecar does not use. They would
+ * cost start-up time, and stay in memory as source text. Some also load large modules of Node.js.
  */
-const omitBodyParser: Plugin = {
-  name: 'omit-body-parser',
+const UNUSED_MODULES: Readonly<Record<string, readonly string[]>> = {
+  // The sidecar has no request bodies, nested queries, ETags, cookies or downloads.
+  express: [
+    'body-parser',
+    'qs',
+    'etag',
+    'cookie',
+    'cookie-signature',
+    'content-disposition',
+    'send',
+    'serve-static',
+  ],
+  // The sidecar defines its own counters and gauges, and is only scraped.
+  'prom-client': [
+    './lib/cluster',
+    './lib/defaultMetrics',
+    './lib/histogram',
+    './lib/pushgateway',
+    './lib/summary',
+  ],
+  // The log is written by the main thread.
+  pino: ['thread-stream'],
+};
+
+const omitUnusedModules: Plugin = {
+  name: 'omit-unused-modules',
   setup(bundler) {
-    bundler.onResolve({ filter: /^body-parser$/ }, ({ path }) => ({ path, namespace: 'omitted' }));
+    const filter = new RegExp(`^(${Object.values(UNUSED_MODULES).flat().join('|')})$`);
+    bundler.onResolve({ filter }, ({ path, importer }) => {
+      const [, owner = ''] = /.*node_modules[\\/]([^\\/]+)/.exec(importer) ?? [];
+      return UNUSED_MODULES[owner]?.includes(path) ? { path, namespace: 'omitted' } : null;
+    });
     bundler.onLoad({ filter: /./, namespace: 'omitted' }, () => ({ contents: '' }));
   },
 };
@@ -71,7 +99,7 @@ const { metafile } = await build({
   platform: 'node',
   target: 'node20.19',
   external: EXTERNAL_PACKAGES,
-  plugins: [omitBodyParser, omitBinaryMediaTypes],
+  plugins: [omitUnusedModules, omitBinaryMediaTypes],
   banner: { js: DEFINE_REQUIRE },
   // Removing whitespace and comments saves about 1 MiB of memory. Names are kept and lines stay
   // short, so that stack traces are readable without source maps.
