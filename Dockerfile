@@ -46,10 +46,9 @@ ENV NODE_ENV=production
 USER 65532:65532
 EXPOSE 4888
 # The V8 flags are arguments because NODE_OPTIONS does not accept all of them.
-# --optimize-for-size saves about 7 MiB of uncollected garbage. It also halves the young generation,
-# which costs CPU, so --min-semi-space-size restores that size.
-# The baseline compiler (Sparkplug) would save hardly any CPU time, and needs 1 to 3 MiB.
-ENTRYPOINT ["/nodejs/bin/node", "--max-old-space-size=48", "--optimize-for-size", "--min-semi-space-size=1", "--max-semi-space-size=1", "--v8-pool-size=1", "--no-maglev", "--no-sparkplug", "/app/dist/main.js"]
+# They only size the heap and the thread pool. Other V8 flags make Node.js reject the code cache of its
+# built-in modules, so src/commands/serve/v8-flags.ts sets those after the start.
+ENTRYPOINT ["/nodejs/bin/node", "--max-old-space-size=48", "--min-semi-space-size=1", "--max-semi-space-size=1", "--v8-pool-size=1", "/app/dist/main.js"]
 
 # No build uses this stage. It exists because Dependabot reads FROM lines but not the default of an
 # ARG. If Dependabot changes the tag, copy it to KUBECTL_IMAGE. That argument cannot name this stage

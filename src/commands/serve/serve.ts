@@ -13,6 +13,7 @@ import { awaitMembersFile, loadMembersFile } from './members-file.ts';
 import { createScanLoop, openSockets, type PendingSettings } from './scan-loop.ts';
 import { createStopCoordination } from './stop-coordination.ts';
 import { trackSystem } from './track-system.ts';
+import { setMemorySavingFlags } from './v8-flags.ts';
 
 /** On shutdown, `/readyz` returns 503 for this long before the listener closes. */
 const LAME_DUCK_MS = 1_000;
@@ -48,6 +49,7 @@ export async function serve(command: ServeCommandSettings, io: ServeIo): Promise
     // If a stop signal arrives while the sidecar is still starting, the graceful shutdown is
     // skipped, because there are no requests to drain yet.
     const running = await Promise.race([startWithSystem(command, log), signalled]);
+    setMemorySavingFlags();
     if (typeof running !== 'string') await running.stop(await signalled);
     return 0;
   } catch (error) {
