@@ -12,15 +12,15 @@ import {
   updateHeartbeats,
 } from './connections/heartbeat.ts';
 import {
+  areMembersListedByServiceIp,
+  replaceServiceIpsWithPodIps,
+} from './connections/identify-peers.ts';
+import { buildPeerTable, type QuorumRuleInput } from './connections/peer-table.ts';
+import {
   detectHungServer,
   readSocketQueueLengths,
   updateSocketQueueStates,
 } from './connections/queues.ts';
-import { findQuorumPeers, type QuorumRuleInput } from './connections/quorum-peers.ts';
-import {
-  areMembersListedByServiceIp,
-  replaceServiceIpsWithPodIps,
-} from './connections/service-addresses.ts';
 import { findSnapshotTransferConnections } from './connections/syncing.ts';
 import {
   recordWhenPeersWereLastConnected,
@@ -33,8 +33,9 @@ import { findRequiredVotes } from './local/active-voters.ts';
 import { updateConnectFailures } from './local/connect-failures.ts';
 import { isDedicatedLeader } from './local/dedicated-leader.ts';
 import { findFaultyPeers } from './local/faulty-peers.ts';
+import { evaluateConfiguredPeers } from './local/missing-peers.ts';
 import { updateOldAddresses } from './local/old-addresses.ts';
-import { evaluateConfiguredPeers, evaluateQuorumStatus } from './local/quorum-status.ts';
+import { evaluateQuorumStatus } from './local/quorum-status.ts';
 import { markSharedHost } from './local/shared-host.ts';
 import { rejectClientAddresses } from './members/client-addresses.ts';
 import { listPodAddresses } from './members/pod-addresses.ts';
@@ -176,15 +177,15 @@ function buildRuleInput(
     hadUnmatchedVotes: previous.hadUnmatchedVotes,
     confirmedAddresses: previous.confirmedAddresses,
   };
-  const quorumPeers = findQuorumPeers(defaults);
+  const peerTable = buildPeerTable(defaults);
   // The connections can correct two defaults: that a leader serves clients, and that every listed voter votes.
   return {
     ...defaults,
-    quorumPeers,
+    peerTable,
     settings: isDedicatedLeader(defaults, heartbeats)
       ? { ...settings, leaderServes: false }
       : settings,
-    majority: findRequiredVotes({ ...defaults, quorumPeers }),
+    majority: findRequiredVotes({ ...defaults, peerTable }),
   };
 }
 

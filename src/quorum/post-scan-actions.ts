@@ -1,4 +1,5 @@
 import { isStartingToRetransmit } from '../links/stall.ts';
+import type { Link } from '../model/link.ts';
 import type { Address } from '../model/socket.ts';
 import { isHeartbeatNewlyLate } from './connections/heartbeat.ts';
 import {
@@ -9,7 +10,7 @@ import {
 import { hasPossiblyStuckQueue } from './connections/queues.ts';
 import type { Evaluation } from './evaluation.ts';
 import { getFreshServerStatus } from './local/server-faults.ts';
-import { findMemberByAddress, isDnsRecheckDue, listNamedPeers } from './members/resolve-members.ts';
+import { isDnsRecheckDue, listNamedPeers } from './members/resolve-members.ts';
 
 /**
  * The work that the sidecar should do after it has evaluated the pod's sockets, such as scanning
@@ -84,7 +85,7 @@ function planRescan({
 }
 
 function findAddressesToLookUp({
-  sockets,
+  peerTable,
   members,
   addressHistory,
   history,
@@ -93,10 +94,12 @@ function findAddressesToLookUp({
   const named = listNamedPeers(members);
   if (named.length === 0) return [];
   const askedMs = Math.min(...named.map(({ answer }) => answer?.atMs ?? Number.NEGATIVE_INFINITY));
-  const unknown = sockets.links.filter(({ peer, rows: [row] }) => {
-    if (peer === null || findMemberByAddress(members, peer) !== undefined) return false;
-    const firstSeenMs = row === undefined ? nowMs : getSocketAge(history, row).sinceMs;
-    return askedMs < firstSeenMs || isDnsRecheckDue(peer, addressHistory, { askedMs, nowMs });
+  const isNew = ({ rows: [row] }: Link): boolean =>
+    askedMs < (row === undefined ? nowMs : getSocketAge(history, row).sinceMs);
+  return peerTable.rows.flatMap(({ address, member, allLinks }) => {
+    if (address === null || member !== undefined || allLinks.length === 0) return [];
+    return allLinks.some(isNew) || isDnsRecheckDue(address, addressHistory, { askedMs, nowMs })
+      ? address
+      : [];
   });
-  return [...new Set(unknown.flatMap(({ peer }) => peer ?? []))];
 }

@@ -30,19 +30,15 @@ import {
   getStallDurationMs,
   groupSocketsByPeer,
 } from '../quorum/connections/peer-connections.ts';
-import { listLinksWithoutClients } from '../quorum/connections/quorum-peers.ts';
 import { describeLocalVote } from '../quorum/ensemble/evaluate-ensemble.ts';
 import type { Evaluation } from '../quorum/evaluation.ts';
 import { evaluateCoordinatorHeartbeats } from '../quorum/local/coordinator-heartbeats.ts';
 import { toInQuorumFlag } from '../quorum/local/in-quorum.ts';
+import { countPeersAtProxy } from '../quorum/local/missing-peers.ts';
 import type { QuorumStatus } from '../quorum/local/quorum-status.ts';
 import { mayHaveLostShard } from '../quorum/local/unread-shards.ts';
 import { describeMembersForPeers } from '../quorum/members/leader-members.ts';
-import {
-  countObservers,
-  countVoters,
-  findMemberByAddress,
-} from '../quorum/members/resolve-members.ts';
+import { countObservers, countVoters } from '../quorum/members/resolve-members.ts';
 import type { Outages } from '../quorum/outages.ts';
 import { buildBaseReportFields } from './base-fields.ts';
 import type { BlockedWrites } from './blocked-writes.ts';
@@ -189,12 +185,13 @@ const MAX_ADDRESSES = 16;
 function reportPorts(evaluation: Evaluation): PortReport[] {
   const { table, sockets, settings } = evaluation;
   const isShared = sharesSocketTableWithPeers(evaluation);
-  const memberLinks = listLinksWithoutClients(evaluation);
   return settings.profile.ports.flatMap((spec) =>
     spec.ports.map((port): PortReport => {
       const listener = sockets.listeners.find((candidate) => candidate.port === port);
       const counts = table.ports.get(port);
-      const links = memberLinks.filter((link) => link.role === spec.role && link.port === port);
+      const links = evaluation.peerTable.links.filter(
+        (link) => link.role === spec.role && link.port === port,
+      );
       const open = links.filter(isLinkEstablished);
       // Use the port's totals for client ports, because the scan does not store individual client
       // connections.
@@ -250,8 +247,9 @@ const MAX_LINKS = 200;
  * if the list is truncated.
  */
 function reportLinks(evaluation: Evaluation): Report['links'] {
-  const { members, history } = evaluation;
-  return listLinksWithoutClients(evaluation)
+  const { peerTable, history } = evaluation;
+  const names = new Map(peerTable.rows.map(({ address, member }) => [address, member?.name]));
+  return peerTable.links
     .toSorted((a, b) => Number(a.state === 'up') - Number(b.state === 'up'))
     .slice(0, MAX_LINKS)
     .map((link) => {
@@ -262,7 +260,7 @@ function reportLinks(evaluation: Evaluation): Report['links'] {
         direction,
         state,
         unackedBytes,
-        peer: peer === null ? null : (findMemberByAddress(members, peer)?.name ?? peer),
+        peer: names.get(peer) ?? peer,
         stalledMs: state === 'stalled' ? getStallDurationMs(link, history) : null,
         vitals: getPeerFacingSocket(link)?.tcpInfo ?? null,
       };
@@ -315,9 +313,8 @@ function countExpectedLinks(
  * Counts the stalled connections, including the stalled inbound connections of the mesh proxy. The
  * server's own sockets do not show a stall between a peer and the proxy.
  */
-function countStalledLinks({ quorumPeers }: Evaluation, links: readonly Link[]): number {
+function countStalledLinks({ peerTable }: Evaluation, links: readonly Link[]): number {
   const own = links.filter(({ state }) => state === 'stalled').length;
   const hidden = links.filter((link) => link.peer === null && isLinkEstablished(link)).length;
-  const peers = quorumPeers.captured.filter(({ status }) => status === 'stalled').length;
-  return own + Math.min(hidden, peers);
+  return own + Math.min(hidden, countPeersAtProxy(peerTable.rows, 'stalled'));
 }

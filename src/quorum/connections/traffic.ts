@@ -2,6 +2,7 @@ import { type Address, formatFourTuple, type Socket } from '../../model/socket.t
 import type { QuorumEvaluationInput } from '../input.ts';
 import { findMemberByAddress, type Member } from '../members/resolve-members.ts';
 import { getSocketAge, groupSocketsByPeer } from './peer-connections.ts';
+import type { QuorumRuleInput } from './peer-table.ts';
 
 /** Cumulative TCP counters of one or more connections. */
 interface TrafficCounters {
@@ -195,16 +196,14 @@ export type LastConnectedTimeByMember = ReadonlyMap<string, number>;
 
 export function recordWhenPeersWereLastConnected(
   before: LastConnectedTimeByMember,
-  { sockets, members, history }: QuorumEvaluationInput,
+  { peerTable, members, history }: QuorumRuleInput,
 ): LastConnectedTimeByMember {
   const { nowMs } = history;
   const names = new Set(members.map(({ name }) => name));
   const lastStable = new Map([...before].filter(([name]) => names.has(name)));
   const isOld = (row: Socket): boolean =>
     row.state === 'established' && nowMs - getSocketAge(history, row).sinceMs >= MIN_STABLE_LINK_MS;
-  for (const { peer, rows } of sockets.links) {
-    const name = peer === null ? undefined : findMemberByAddress(members, peer)?.name;
-    if (name !== undefined && rows.some(isOld)) lastStable.set(name, nowMs);
-  }
+  for (const { member, allLinks } of peerTable.rows)
+    if (member && allLinks.some(({ rows }) => rows.some(isOld))) lastStable.set(member.name, nowMs);
   return lastStable;
 }

@@ -9,7 +9,8 @@ import { getConditionAge, type TrackedConditionKey } from '../conditions.ts';
 import type { QuorumEvaluationInput } from '../input.ts';
 import { areVotersAssumed } from '../local/assumed-voters.ts';
 import { getConnectedVoterCount, getListenerState, toInQuorumFlag } from '../local/in-quorum.ts';
-import type { ConfiguredPeer, QuorumStatus } from '../local/quorum-status.ts';
+import type { ConfiguredPeer } from '../local/missing-peers.ts';
+import type { QuorumStatus } from '../local/quorum-status.ts';
 import {
   getFreshServerStatus,
   hasStuckAcceptQueue,

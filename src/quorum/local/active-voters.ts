@@ -1,5 +1,4 @@
-import { getPortSpec } from '../../model/profile.ts';
-import type { QuorumRuleInput } from '../connections/quorum-peers.ts';
+import { listLinkedPeers, type QuorumRuleInput } from '../connections/peer-table.ts';
 import { computeMajorityThreshold, isLocalMemberObserver } from '../members/resolve-members.ts';
 import { countVotesAndCheckQuorum } from './count-votes.ts';
 import { getFreshServerStatus, listReportedLeaderAddresses } from './server-faults.ts';
@@ -15,7 +14,7 @@ const MIN_ACTIVE_VOTERS = 3;
  * The checks of a stop do not use this number. They still need a majority of the member list.
  */
 export function findRequiredVotes(input: QuorumRuleInput): number | null {
-  const { majority, observation, settings, sockets, members, quorumPeers } = input;
+  const { majority, observation, settings, sockets, members, peerTable } = input;
   const { profile } = settings;
   const status = getFreshServerStatus(observation)?.status;
   const voters = status?.state === 'serving' ? (status.activeVoters ?? []) : [];
@@ -23,15 +22,14 @@ export function findRequiredVotes(input: QuorumRuleInput): number | null {
     return majority;
   const { inQuorum } = countVotesAndCheckQuorum(
     input,
-    quorumPeers.members,
-    getPortSpec(profile, profile.quorum.port),
+    peerTable.rows,
+    profile.quorum.port,
     isLocalMemberObserver(members) ? 0 : 1,
   );
   if (inQuorum.kind !== 'out') return majority;
-  const linked = quorumPeers.members.filter((peer) => peer.status === 'linked');
   const reached = new Set([
     ...sockets.podAddresses,
-    ...linked.flatMap(({ address }) => address ?? []),
+    ...listLinkedPeers(peerTable.rows).flatMap(({ address }) => address ?? []),
   ]);
   const votes = [...reached].filter((address) => voters.includes(address)).length;
   const needed = computeMajorityThreshold(voters.length);

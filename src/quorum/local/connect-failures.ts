@@ -6,15 +6,12 @@ import {
   isConnectUnanswered,
   isPendingConnect,
 } from '../connections/peer-connections.ts';
-import type { QuorumRuleInput } from '../connections/quorum-peers.ts';
+import type { QuorumRuleInput } from '../connections/peer-table.ts';
 import { evaluateReachability } from '../connections/reachability.ts';
 import type { LastConnectedTimeByMember } from '../connections/traffic.ts';
+import { type ConfiguredPeer, getPeerPortForCurrentRole } from './missing-peers.ts';
 import { getPeerReport } from './peer-report.ts';
-import {
-  type ConfiguredPeer,
-  getPeerPortForCurrentRole,
-  type QuorumStatus,
-} from './quorum-status.ts';
+import type { QuorumStatus } from './quorum-status.ts';
 
 /** A recent failure to connect to a peer. */
 export interface ConnectFailure {

@@ -27,6 +27,8 @@ const UNKNOWN_REASONS = {
     'the quorum of this two-voter ensemble depends on the tiebreaker file (oraclePath), which quorum-probe does not read',
   'who-connects':
     'connections from members cannot be distinguished from client connections on the same port: set --members',
+  unresolved:
+    "DNS gives no address for some members, so the connected peers cannot be identified: allow this pod's DNS queries, or list the members by address",
   'too-many':
     'more peers are connected than the ensemble has voters: check --members, --replicas, --ensemble-size or --observers',
   'assumed-voters':

@@ -5,9 +5,8 @@
 import { isAddress } from '../../model/names.ts';
 import type { Address } from '../../model/socket.ts';
 import { isOneShotScan, type TrackedConditionKey } from '../conditions.ts';
-import { isOnUnlistedNetwork } from '../connections/other-networks.ts';
 import { getSocketAge, isConnectionSeenInTwoScans } from '../connections/peer-connections.ts';
-import type { QuorumRuleInput } from '../connections/quorum-peers.ts';
+import type { QuorumRuleInput } from '../connections/peer-table.ts';
 import {
   type AddressHistory,
   findFormerAddressOwner,
@@ -15,8 +14,9 @@ import {
   type Member,
   resolveMembers,
 } from '../members/resolve-members.ts';
+import type { ConfiguredPeer } from './missing-peers.ts';
 import { getPeerReport } from './peer-report.ts';
-import type { ConfiguredPeer, QuorumStatus } from './quorum-status.ts';
+import type { QuorumStatus } from './quorum-status.ts';
 import { getFreshServerStatus } from './server-faults.ts';
 
 /**
@@ -102,25 +102,29 @@ function belongsToMember(
 }
 
 function listDialedAddresses(input: OldAddressInput): AddressUse[] {
-  const { sockets, members, addressHistory, history } = input;
-  return sockets.links.flatMap((link) => {
-    const {
-      direction,
-      peer: address,
-      port,
-      state,
-      rows: [row],
-    } = link;
-    if (direction === 'inbound' || address === null || belongsToMember(input, members, address))
-      return [];
-    // A working connection to an address that no member ever had probably reaches a member through a
-    // ClusterIP, NAT or a mesh.
-    const mayReachMember =
-      findFormerAddressOwner(addressHistory, members, address) === null &&
-      (state === 'up' || isOnUnlistedNetwork(input, link));
-    if (mayReachMember || row === undefined || !isConnectionSeenInTwoScans(link, history))
-      return [];
-    return { source: 'sockets', address, port, sinceMs: getSocketAge(history, row).sinceMs };
+  const { peerTable, members, addressHistory, history } = input;
+  return peerTable.rows.flatMap(({ address, evidence, allLinks }) => {
+    if (address === null || belongsToMember(input, members, address)) return [];
+    const wasListed = findFormerAddressOwner(addressHistory, members, address) !== null;
+    return allLinks.flatMap((link): AddressUse[] => {
+      const {
+        direction,
+        port,
+        state,
+        rows: [row],
+      } = link;
+      // A working connection to an address that no member ever had probably reaches a member through a
+      // ClusterIP, NAT or a mesh.
+      const mayReachMember = !wasListed && (state === 'up' || evidence === 'other-network');
+      if (
+        direction === 'inbound' ||
+        mayReachMember ||
+        !row ||
+        !isConnectionSeenInTwoScans(link, history)
+      )
+        return [];
+      return [{ source: 'sockets', address, port, sinceMs: getSocketAge(history, row).sinceMs }];
+    });
   });
 }
 

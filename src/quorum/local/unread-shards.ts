@@ -1,7 +1,7 @@
 /** Recognizes a sharded cluster that may be down, although the member reaches a majority. */
 import { holdsShards } from '../../model/profile.ts';
 import { isReadable } from '../../model/server-status.ts';
-import { countConnectedPeers, type QuorumRuleInput } from '../connections/quorum-peers.ts';
+import { countConnectedPeers, type QuorumRuleInput } from '../connections/peer-table.ts';
 import { countObservers } from '../members/resolve-members.ts';
 import type { QuorumStatus } from './quorum-status.ts';
 import { getFreshServerStatus } from './server-faults.ts';
@@ -16,12 +16,12 @@ export const UNREAD_SHARDS_REASON =
 export function mayHaveLostShard(
   evaluation: QuorumRuleInput & { readonly quorumStatus: QuorumStatus },
 ): boolean {
-  const { settings, observation, quorumStatus, quorumPeers, size } = evaluation;
+  const { settings, observation, quorumStatus, peerTable, size } = evaluation;
   return (
     holdsShards(settings.profile.quorum) &&
     !settings.isJudgedWithPeers &&
     quorumStatus.inQuorum.kind === 'in' &&
     !isReadable(getFreshServerStatus(observation)?.status) &&
-    1 + countConnectedPeers(quorumPeers.members) < (size ?? 0) + countObservers(settings.ensemble)
+    1 + countConnectedPeers(peerTable) < (size ?? 0) + countObservers(settings.ensemble)
   );
 }

@@ -3,7 +3,7 @@ import { isPeerPort } from '../../model/profile.ts';
 import { getReadinessOverride, type Readiness } from '../../model/readiness.ts';
 import type { Ensemble } from '../../model/settings.ts';
 import { getConditionAge } from '../conditions.ts';
-import type { QuorumRuleInput } from '../connections/quorum-peers.ts';
+import type { QuorumRuleInput } from '../connections/peer-table.ts';
 import { evaluateReachability } from '../connections/reachability.ts';
 import type { EnsembleEvaluation } from '../ensemble/evaluate-ensemble.ts';
 import { listOwnVoterLists } from '../ensemble/quorum-model.ts';

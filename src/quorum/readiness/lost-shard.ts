@@ -5,7 +5,7 @@
  */
 import { holdsShards } from '../../model/profile.ts';
 import { isStoppedByLostShard } from '../../model/server-status.ts';
-import type { QuorumRuleInput } from '../connections/quorum-peers.ts';
+import type { QuorumRuleInput } from '../connections/peer-table.ts';
 import { getPeerReport } from '../local/peer-report.ts';
 import { getFreshServerStatus } from '../local/server-faults.ts';
 import type { Member } from '../members/resolve-members.ts';

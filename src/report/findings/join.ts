@@ -13,8 +13,8 @@ import {
   type ConnectFailure,
   countClosedConnections,
 } from '../../quorum/local/connect-failures.ts';
+import type { ConfiguredPeer } from '../../quorum/local/missing-peers.ts';
 import { getPeerReport } from '../../quorum/local/peer-report.ts';
-import type { ConfiguredPeer } from '../../quorum/local/quorum-status.ts';
 import { findMemberByAddress } from '../../quorum/members/resolve-members.ts';
 import { formatNameList, truncateList } from '../../util/pure/lists.ts';
 import {

@@ -7,7 +7,6 @@ import { listTestedPorts } from '../../model/test-connection.ts';
 import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
 import { isOneShotScan, type TrackedConditionKey } from '../../quorum/conditions.ts';
 import type { PeerHeartbeatOutage } from '../../quorum/connections/heartbeat.ts';
-import { listPeersOnUnlistedNetwork } from '../../quorum/connections/other-networks.ts';
 import {
   getConnectionsByPortName,
   groupPortSocketsByPeer,
@@ -15,13 +14,14 @@ import {
   isPendingConnect,
   isSocketSeenInTwoScans,
 } from '../../quorum/connections/peer-connections.ts';
+import { listLinkedPeers } from '../../quorum/connections/peer-table.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import {
   countVotersWithUnknownAddress,
   isConnectionListComplete,
 } from '../../quorum/local/in-quorum.ts';
+import { type ConfiguredPeer, countMissingVoters } from '../../quorum/local/missing-peers.ts';
 import { getPeerReport } from '../../quorum/local/peer-report.ts';
-import { type ConfiguredPeer, countMissingVoters } from '../../quorum/local/quorum-status.ts';
 import { countObservers, findFormerAddressOwner } from '../../quorum/members/resolve-members.ts';
 import { formatNameList, truncateList } from '../../util/pure/lists.ts';
 import {
@@ -205,7 +205,9 @@ function detectMissingPeers(evaluation: Evaluation): FindingWithoutSeverity | nu
   // Leave it to `members-unmatched` if all these peers are probably connected over another network.
   const moved = Math.min(
     countVotersWithUnknownAddress(quorumStatus),
-    listPeersOnUnlistedNetwork(evaluation, evaluation.history.quorumRole ?? '').size,
+    listLinkedPeers(evaluation.peerTable.rows).filter(
+      ({ evidence }) => evidence === 'other-network',
+    ).length,
   );
   if (moved > 0 && moved >= peers.length) return null;
   const leftover = settings.profile.ports.some(requiresConnectionInEachDirection)

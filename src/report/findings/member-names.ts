@@ -1,13 +1,10 @@
 import { formatPodFqdn, isLocalPodService } from '../../model/names.ts';
-import { getQuorumPort } from '../../model/profile.ts';
 import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
 import { formatPolicyCommand } from '../../problems/policy-command.ts';
 import { hasConditionLasted, type TrackedConditionKey } from '../../quorum/conditions.ts';
-import { isOnUnlistedNetwork } from '../../quorum/connections/other-networks.ts';
-import { getConnectionsByPortName } from '../../quorum/connections/peer-connections.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { countVotersWithUnknownAddress } from '../../quorum/local/in-quorum.ts';
-import { countVoters, findMemberByAddress } from '../../quorum/members/resolve-members.ts';
+import { countVoters } from '../../quorum/members/resolve-members.ts';
 import { formatNameList, truncateList } from '../../util/pure/lists.ts';
 import { quoteShellArgument } from '../../util/pure/shell.ts';
 import { formatSocketEvidence } from '../format.ts';
@@ -95,12 +92,10 @@ function detectUnlistedPod(evaluation: Evaluation): FindingWithoutSeverity | nul
  * configured member, for example because of NAT.
  */
 function detectUnmatchedMembers(evaluation: Evaluation): FindingWithoutSeverity | null {
-  const { sockets, members, peers } = evaluation;
-  const port = getQuorumPort(evaluation.settings.profile);
-  if (countVotersWithUnknownAddress(evaluation.quorumStatus) === 0 || port === null) return null;
-  const links = getConnectionsByPortName(sockets, port.role).filter(
-    ({ peer }) => peer !== null && findMemberByAddress(members, peer) === undefined,
-  );
+  const { peerTable, members, peers } = evaluation;
+  if (countVotersWithUnknownAddress(evaluation.quorumStatus) === 0) return null;
+  const rows = peerTable.rows.filter(({ address, member }) => address !== null && !member);
+  const links = rows.flatMap((row) => row.links);
   const unlinked = new Set(peers.flatMap(({ name, status }) => (status === 'linked' ? [] : name)));
   const missing = members.filter(({ name }) => unlinked.has(name));
   return {
@@ -111,7 +106,7 @@ function detectUnmatchedMembers(evaluation: Evaluation): FindingWithoutSeverity 
     cause:
       "The members' names do not resolve to the source addresses of their packets. Common reasons are one ClusterIP Service per pod, NAT between the pods, dual-stack addresses and a wrong name.",
     remedy: formatFindingRemedy('members-unmatched'),
-    ...(links.some((link) => isOnUnlistedNetwork(evaluation, link)) && {
+    ...(rows.some(({ evidence }) => evidence === 'other-network') && {
       cause:
         'The peers connect over a network that the member list does not cover, and the sockets do not show which member has which address there.',
       remedy:

@@ -4,8 +4,8 @@ import type { Endpoint } from '../../model/socket.ts';
 import { getConditionAge, type TrackedConditionKey } from '../../quorum/conditions.ts';
 import { getConnectionsByPortName } from '../../quorum/connections/peer-connections.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
+import type { ConfiguredPeer } from '../../quorum/local/missing-peers.ts';
 import { getPeerReport } from '../../quorum/local/peer-report.ts';
-import type { ConfiguredPeer } from '../../quorum/local/quorum-status.ts';
 import { findMemberByAddress } from '../../quorum/members/resolve-members.ts';
 import { groupBy } from '../../util/pure/collections.ts';
 import { formatNameList } from '../../util/pure/lists.ts';
@@ -16,11 +16,10 @@ import { describeAbsentPods, includesPeer, listAbsentPods } from './absent-pods.
  * each such connection counts as a separate peer.
  */
 export function countPeersWithOpenConnections(
-  { quorumPeers }: Evaluation,
+  { peerTable }: Evaluation,
   links: readonly Link[],
 ): number {
-  const clients = new Set(quorumPeers.clientLinks);
-  const open = links.filter((link) => link.state === 'up' && !clients.has(link));
+  const open = links.filter((link) => link.state === 'up' && !peerTable.clientLinks.has(link));
   return new Set(open.map((link) => link.peer ?? link)).size;
 }
 

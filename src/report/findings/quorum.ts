@@ -1,8 +1,8 @@
 import type { Link } from '../../model/link.ts';
 import type { QuorumRule } from '../../model/profile.ts';
 import { hasHeartbeatTimedOut } from '../../quorum/connections/peer-connections.ts';
+import { countConnectedPeers } from '../../quorum/connections/peer-table.ts';
 import { getReceiveQueueKey, isQueueStuck } from '../../quorum/connections/queues.ts';
-import { countConnectedPeers } from '../../quorum/connections/quorum-peers.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { isIgnoredByPeers } from '../../quorum/local/rules/gossip.ts';
 import {
@@ -52,7 +52,7 @@ function detectNoQuorum(evaluation: Evaluation): FindingWithoutSeverity[] {
   if (quorumStatus.role === 'member' && quorumStatus.lostLeader !== undefined)
     return [describeLostLeader(evaluation, quorumStatus.lostLeader)];
   if (quorumStatus.role !== 'looking' && quorumStatus.role !== 'member') return [];
-  if (isIgnoredByPeers(evaluation) && countConnectedPeers(evaluation.quorumPeers.members) > 0)
+  if (isIgnoredByPeers(evaluation) && countConnectedPeers(evaluation.peerTable) > 0)
     return [describeIgnoredMember(evaluation)];
   const listeners = quorumStatus.role === 'looking' ? formatSocketEvidence(sockets.listeners) : [];
   const otherSockets = [

@@ -2,9 +2,7 @@
 
 import type { Link } from '../../model/link.ts';
 import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
-import { getConnectionsByPortName } from '../../quorum/connections/peer-connections.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
-import { findMemberByAddress } from '../../quorum/members/resolve-members.ts';
 import { formatNameList } from '../../util/pure/lists.ts';
 import { formatSocketEvidence } from '../format.ts';
 import type { FindingWithoutSeverity } from './finding.ts';
@@ -15,20 +13,21 @@ import type { FindingWithoutSeverity } from './finding.ts';
  * election, which a port scanner does not do at the same time.
  */
 function listUnlistedLinks(evaluation: Evaluation): Link[] {
-  const { settings, quorumStatus, sockets, members, voterSource } = evaluation;
+  const { settings, quorumStatus, peerTable, members, voterSource } = evaluation;
   const { quorum } = settings.profile;
   if (quorum.kind !== 'hub' || quorumStatus.role !== 'leader') return [];
   if (voterSource === 'server' || !members.some(({ self }) => self)) return [];
-  const links = getConnectionsByPortName(sockets, quorum.port).filter(
-    ({ direction, state, peer }) => direction === 'inbound' && state === 'up' && peer !== null,
+  const isInbound = ({ direction, state }: Link): boolean =>
+    direction === 'inbound' && state === 'up';
+  const followers = peerTable.rows.filter(
+    ({ address, links }) => address !== null && links.some(isInbound),
   );
-  if (new Set(links.map(({ peer }) => peer)).size < members.length) return [];
-  const electing = new Set(
-    getConnectionsByPortName(sockets, quorum.election).map(({ peer }) => peer),
-  );
-  return links.filter(
-    ({ peer }) => electing.has(peer) && findMemberByAddress(members, peer ?? '') === undefined,
-  );
+  if (followers.length < members.length) return [];
+  return followers
+    .filter(
+      ({ member, allLinks }) => !member && allLinks.some(({ role }) => role === quorum.election),
+    )
+    .flatMap(({ links }) => links.filter(isInbound));
 }
 
 export function detectUnlistedFollowers(evaluation: Evaluation): FindingWithoutSeverity | null {

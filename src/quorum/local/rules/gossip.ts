@@ -13,9 +13,9 @@ import {
 } from '../../connections/peer-connections.ts';
 import {
   countConnectedPeers,
-  listConnectionsOfPeers,
+  listQuorumLinks,
   type QuorumRuleInput,
-} from '../../connections/quorum-peers.ts';
+} from '../../connections/peer-table.ts';
 import { findMemberByAddress, type Member } from '../../members/resolve-members.ts';
 import { IN_QUORUM, OUT_OF_QUORUM, type RoleAndQuorumMembership } from '../in-quorum.ts';
 import { getPeerReport } from '../peer-report.ts';
@@ -34,10 +34,10 @@ const LOST_PEERS_TIMEOUT_MS = 300_000;
 export function listGossipConditions({
   settings,
   history: { conditions },
-  quorumPeers,
+  peerTable,
 }: QuorumRuleInput): TrackedConditionKey[] {
   if (settings.profile.quorum.kind !== 'gossip') return [];
-  if (countConnectedPeers(quorumPeers.members) > 0) return ['has-peer'];
+  if (countConnectedPeers(peerTable) > 0) return ['has-peer'];
   return conditions.has('has-peer') || conditions.has('lost-peers') ? ['lost-peers'] : [];
 }
 
@@ -63,12 +63,12 @@ const PEER_START_MS = 30_000;
  * Returns true if the server is connected to peers but hears no heartbeat of theirs, for example because
  * it has another cluster name. The first member of a cluster gives its peers time to start.
  */
-export function isIgnoredByPeers({ observation, history, quorumPeers }: QuorumRuleInput): boolean {
+export function isIgnoredByPeers({ observation, history, peerTable }: QuorumRuleInput): boolean {
   if (getFreshServerStatus(observation)?.status.livePeers !== 0) return false;
   const isFirstMember =
     !isOneShotScan(history) &&
     hasConditionLasted(history, `in-quorum ${BASIS}`, FIRST_MEMBER_AFTER_MS);
-  return listConnectionsOfPeers(quorumPeers.members).some(
+  return listQuorumLinks(peerTable).some(
     (link) =>
       link.direction === 'outbound' &&
       isPeerConnectionUsable(link, history) &&
@@ -79,7 +79,7 @@ export function isIgnoredByPeers({ observation, history, quorumPeers }: QuorumRu
 
 /** Returns true if a member without a working connection has evidence that it is not the first to start. */
 function hasRunningPeers(input: QuorumRuleInput): boolean {
-  const { observation, history, members, quorumPeers, hasServiceAddresses } = input;
+  const { observation, history, members, peerTable, hasServiceAddresses } = input;
   const isClusterReported = members.some(({ name }) => {
     const report = getPeerReport(observation, name);
     return report?.inQuorum && report.peers.entries.some(({ status }) => status === 'linked');
@@ -89,7 +89,7 @@ function hasRunningPeers(input: QuorumRuleInput): boolean {
     !hasServiceAddresses && members.every((member) => member.self || isPublished(member));
   // The server pauses between its attempts, so the remembered timeouts count too.
   const silent = [
-    ...listConnectionsOfPeers(quorumPeers.members).flatMap((link) =>
+    ...listQuorumLinks(peerTable).flatMap((link) =>
       isConnectUnanswered(link, history) ? (link.peer ?? []) : [],
     ),
     ...history.connectFailures.map(({ address }) => address),
@@ -115,21 +115,21 @@ function isPublished({ literal, answer }: Member): boolean {
  * first to start, because it may be connecting to outdated addresses.
  */
 export function evaluateGossipMembership(input: QuorumRuleInput): RoleAndQuorumMembership {
-  const { sockets, history, quorumPeers } = input;
+  const { sockets, history, peerTable } = input;
   // The output of `ss` or `netstat` may lack retransmission counts. For such input, any outbound
   // connection that is not established counts as a failing attempt.
   const isCommandOutput = sockets.coverage.kind === 'listing';
   // Check whether the local server has, or tries to open, any connection to a member. An attempt
   // with a retransmitted SYN counts immediately, because it may be gone before a second scan can
   // confirm it.
-  const hasLinks = listConnectionsOfPeers(quorumPeers.members).some(
+  const hasLinks = listQuorumLinks(peerTable).some(
     (link) =>
       (isPendingConnect(link) && link.rows.some(({ retransmits }) => retransmits > 0)) ||
       (isCommandOutput && link.direction === 'outbound' && link.state !== 'up') ||
       (link.state !== 'closing' && isConnectionSeenInTwoScans(link, history)),
   );
   const isInCluster =
-    countConnectedPeers(quorumPeers.members) > 0 ||
+    countConnectedPeers(peerTable) > 0 ||
     ((!hasLinks || !history.everLinked) && !hasRunningPeers(input));
   const isOut = !isInCluster || hasLostAllPeers(input) || isIgnoredByPeers(input);
   const inQuorum = isOut ? OUT_OF_QUORUM : IN_QUORUM;

@@ -1,4 +1,4 @@
-import { getPortSpec, type QuorumRule } from '../../../model/profile.ts';
+import type { QuorumRule } from '../../../model/profile.ts';
 import type { QuorumVerifier } from '../../../model/settings.ts';
 import {
   countSpareWeightedVoters,
@@ -11,11 +11,12 @@ import {
   isPeerConnectionUsable,
 } from '../../connections/peer-connections.ts';
 import {
-  countUsableConnectionsWithoutSourceIp,
-  listConnectionsOfPeers,
+  findHiddenPeer,
+  listLinkedPeers,
+  listQuorumLinks,
   type QuorumRuleInput,
-} from '../../connections/quorum-peers.ts';
-import { findMemberByAddress, getCustomQuorumDefinition } from '../../members/resolve-members.ts';
+} from '../../connections/peer-table.ts';
+import { getCustomQuorumDefinition } from '../../members/resolve-members.ts';
 import { countVotesAndCheckQuorum } from '../count-votes.ts';
 import {
   createUnknownMembership,
@@ -38,24 +39,18 @@ export function evaluateQuorumByLeaderPort(
   input: QuorumRuleInput,
   rule: Extract<QuorumRule, { kind: 'hub' }>,
 ): RoleAndQuorumMembership {
-  const { sockets, size, history, settings } = input;
-  const peers = input.quorumPeers.members;
+  const { sockets, size, history, settings, peerTable } = input;
   const isLeader =
     sockets.provenRoles.has(rule.port) ||
     sockets.listeners.some(({ role, port }) => role === rule.port && port !== rule.relayPort);
   if (isLeader) {
-    const count = countVotesAndCheckQuorum(
-      input,
-      peers,
-      getPortSpec(settings.profile, rule.port),
-      1,
-    );
+    const count = countVotesAndCheckQuorum(input, peerTable.rows, rule.port, 1);
     const verifier = getCustomQuorumDefinition(settings.ensemble);
     const inQuorum =
       verifier === null ? count.inQuorum : evaluateCustomQuorum(input, verifier, count.votes ?? 1);
     return { role: 'leader', basis: 'leader', ...count, inQuorum };
   }
-  const outbound = listConnectionsOfPeers(peers).filter((link) => link.direction === 'outbound');
+  const outbound = listQuorumLinks(peerTable).filter((link) => link.direction === 'outbound');
   const usable = outbound.find((link) => isPeerConnectionUsable(link, history));
   const leader = usable ?? outbound.find((link) => isConnectionSeenInTwoScans(link, history));
   if (leader !== undefined) {
@@ -103,18 +98,16 @@ function evaluateCustomQuorum(
  * result can be unknown if a connection matches no member, because its weight is then unknown.
  */
 function evaluateWeightedQuorum(
-  { members, quorumPeers }: QuorumRuleInput,
+  { members, peerTable }: QuorumRuleInput,
   weights: VoteWeights,
 ): QuorumMembership {
   const self = members.find((member) => member.self);
-  const linked = quorumPeers.members
-    .filter(({ status }) => status === 'linked')
-    .flatMap(({ address }) => (address === null ? [] : [findMemberByAddress(members, address)]));
+  const linked = listLinkedPeers(peerTable.rows).map(({ member }) => member);
   const names = [self, ...linked].flatMap((member) => member?.name ?? []);
   if (hasWeightedQuorum(weights, new Set(names))) return IN_QUORUM;
   if (self === undefined) return createUnknownMembership('whose-votes');
   const hasUnknownPeer =
-    linked.includes(undefined) || countUsableConnectionsWithoutSourceIp(quorumPeers.members) > 0;
+    linked.includes(undefined) || (findHiddenPeer(peerTable.rows)?.usable ?? 0) > 0;
   return hasUnknownPeer && hasWeightedQuorum(weights, new Set(listWeightedVoters(weights)))
     ? createUnknownMembership('whose-votes')
     : OUT_OF_QUORUM;

@@ -1,4 +1,4 @@
-import type { QuorumRuleInput } from '../../connections/quorum-peers.ts';
+import type { QuorumRuleInput } from '../../connections/peer-table.ts';
 import { listRequiredPorts } from '../../members/resolve-members.ts';
 import {
   IN_QUORUM,

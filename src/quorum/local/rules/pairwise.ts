@@ -1,6 +1,6 @@
 import type { Link } from '../../../model/link.ts';
-import { getPortSpec, type QuorumRule } from '../../../model/profile.ts';
-import { countConnectedPeers, type QuorumRuleInput } from '../../connections/quorum-peers.ts';
+import type { QuorumRule } from '../../../model/profile.ts';
+import { countConnectedPeers, type QuorumRuleInput } from '../../connections/peer-table.ts';
 import {
   countObservers,
   countVoters,
@@ -25,14 +25,9 @@ export function evaluateAllToAllQuorum(
   input: QuorumRuleInput,
   rule: Extract<QuorumRule, { kind: 'pairwise' }>,
 ): RoleAndQuorumMembership {
-  const { members, quorumPeers, settings, majority } = input;
+  const { members, peerTable, majority } = input;
   const ownVote = isLocalMemberObserver(members) ? 0 : 1;
-  const count = countVotesAndCheckQuorum(
-    input,
-    quorumPeers.members,
-    getPortSpec(settings.profile, rule.port),
-    ownVote,
-  );
+  const count = countVotesAndCheckQuorum(input, peerTable.rows, rule.port, ownVote);
   const votes =
     rule.voters === 'fixed' || input.voterSource === 'server'
       ? count.votes
@@ -68,13 +63,13 @@ export function evaluateAllToAllQuorum(
  * A member without a vote may withhold the member list, so that the size stays unknown. It needs no majority of its
  * own, so its server's status decides as long as all of its connections work.
  */
-function isServingObserver({ observation, quorumPeers }: QuorumRuleInput): boolean {
+function isServingObserver({ observation, peerTable }: QuorumRuleInput): boolean {
   const status = getFreshServerStatus(observation)?.status;
   return (
     status?.state === 'serving' &&
     status.role === 'observer' &&
-    countConnectedPeers(quorumPeers.members) > 0 &&
-    quorumPeers.members.every((peer) => peer.status !== 'stalled')
+    countConnectedPeers(peerTable) > 0 &&
+    peerTable.rows.every((peer) => peer.status !== 'stalled')
   );
 }
 
@@ -85,10 +80,10 @@ function isServingObserver({ observation, quorumPeers }: QuorumRuleInput): boole
  */
 function findStalledLeaderConnection({
   observation,
-  quorumPeers,
+  peerTable,
 }: QuorumRuleInput): Link | undefined {
   const addresses = listReportedLeaderAddresses(observation);
-  return quorumPeers.members
+  return peerTable.rows
     .find(({ address, status }) => status === 'stalled' && addresses.includes(address ?? ''))
     ?.links.find(({ state }) => state === 'stalled');
 }
@@ -99,12 +94,12 @@ function findStalledLeaderConnection({
  * estimate.
  */
 function estimateVotesAfterFailovers(
-  { settings: { ensemble }, quorumPeers }: QuorumRuleInput,
+  { settings: { ensemble }, peerTable }: QuorumRuleInput,
   configured: number | null,
 ): number | null {
   const voters = countVoters(ensemble);
   const observers = countObservers(ensemble);
   if (configured === null || voters === null || observers === 0) return configured;
-  const connected = 1 + countConnectedPeers(quorumPeers.members);
+  const connected = 1 + countConnectedPeers(peerTable);
   return Math.min(Math.max(configured, connected - observers), voters, connected);
 }

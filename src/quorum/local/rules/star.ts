@@ -1,5 +1,5 @@
 import { type ConnectionDirection, isLinkEstablished, type Link } from '../../../model/link.ts';
-import { getPortSpec, type QuorumRule } from '../../../model/profile.ts';
+import type { QuorumRule } from '../../../model/profile.ts';
 import { groupBy } from '../../../util/pure/collections.ts';
 import { isOneShotScan } from '../../conditions.ts';
 import {
@@ -9,7 +9,7 @@ import {
   isPeerConnectionUsable,
   isPendingConnect,
 } from '../../connections/peer-connections.ts';
-import { listConnectionsOfPeers, type QuorumRuleInput } from '../../connections/quorum-peers.ts';
+import { listQuorumLinks, type QuorumRuleInput } from '../../connections/peer-table.ts';
 import type { PeerConnectionHistory } from '../../input.ts';
 import { isLocalMemberObserver } from '../../members/resolve-members.ts';
 import { countVotesAndCheckQuorum, recheckQuorumWithVoteCount } from '../count-votes.ts';
@@ -68,7 +68,7 @@ export function evaluateLeaderFollowerQuorum(
   input: QuorumRuleInput,
   rule: StarRule,
 ): RoleAndQuorumMembership {
-  const links = listConnectionsOfPeers(input.quorumPeers.members).filter((link) =>
+  const links = listQuorumLinks(input.peerTable).filter((link) =>
     isConnectionSeenInTwoScans(link, input.history),
   );
   const open = dropIdleLinks(links.filter(isLinkEstablished));
@@ -99,11 +99,13 @@ export function evaluateLeaderFollowerQuorum(
  * that leader is visible.
  */
 function followReportedLeader(
-  { observation, quorumPeers, history }: QuorumRuleInput,
+  { observation, peerTable, history }: QuorumRuleInput,
   rule: StarRule,
 ): RoleAndQuorumMembership | null {
   const addresses = listReportedLeaderAddresses(observation);
-  const peer = quorumPeers.members.find(({ address }) => addresses.includes(address ?? ''));
+  const peer = peerTable.rows.find(
+    ({ address, links }) => links.length > 0 && addresses.includes(address ?? ''),
+  );
   // A follower that must fetch receives no data on a connection that the leader has opened. After a
   // network partition, that connection can work for seconds before the follower's own one does.
   const canReplicate = (link: Link): boolean =>
@@ -121,7 +123,7 @@ function followReportedLeader(
 }
 
 function appearsToLead(
-  { size, history, quorumPeers, members }: QuorumRuleInput,
+  { size, history, peerTable, members }: QuorumRuleInput,
   rule: StarRule,
   { withLeader, withFollowers, unansweredPeers }: LeaderFollowerLinks,
 ): boolean {
@@ -138,7 +140,7 @@ function appearsToLead(
   const servesNonVoters =
     rule.dials === 'followers' &&
     withLeader.length + withFollowers.length === 0 &&
-    quorumPeers.clientLinks.some((link) => isPeerConnectionUsable(link, history));
+    [...peerTable.clientLinks].some((link) => isPeerConnectionUsable(link, history));
   // In some server versions, the leader and each follower both open a connection, so the direction
   // does not reveal the leader. The leader is then the member that exchanges data with several
   // peers.
@@ -156,19 +158,14 @@ function evaluateLeader(
   rule: StarRule,
   { unansweredPeers, withFollowers }: LeaderFollowerLinks,
 ): RoleAndQuorumMembership {
-  const { size, majority, settings } = input;
+  const { size, majority } = input;
   // Do not count a peer as a follower if it does not answer a connection attempt. Its other
   // connections may look established although the peer is gone.
   const following = new Set(withFollowers.map(({ peer }) => peer));
-  const followers = input.quorumPeers.members.filter(
+  const followers = input.peerTable.rows.filter(
     ({ address }) => following.has(address) && !unansweredPeers.has(address),
   );
-  const count = countVotesAndCheckQuorum(
-    input,
-    followers,
-    getPortSpec(settings.profile, rule.port),
-    1,
-  );
+  const count = countVotesAndCheckQuorum(input, followers, rule.port, 1);
   // Subtract the unreachable peers from the maximum number of votes. If a mesh proxy hides source
   // addresses, their leftover inbound connections would otherwise still be counted.
   const maxVotes = size === null ? Number.POSITIVE_INFINITY : size - unansweredPeers.size;
@@ -185,14 +182,14 @@ function evaluateFollower(
   rule: StarRule,
   { links, unansweredPeers, withLeader, withFollowers }: LeaderFollowerLinks,
 ): RoleAndQuorumMembership {
-  const { size, majority, history, quorumPeers } = input;
+  const { size, majority, history, peerTable } = input;
   // If the cluster size is unknown, a server without peer connections may be either disconnected or
   // a healthy single-member cluster.
   if (size === null && links.length === 0 && isOneShotScan(history)) {
     return { role: 'unknown', inQuorum: createUnknownMembership('ensemble-size'), basis: 'none' };
   }
   const linked = new Set(
-    quorumPeers.members.filter(({ status }) => status === 'linked').map(({ address }) => address),
+    peerTable.rows.filter(({ status }) => status === 'linked').map(({ address }) => address),
   );
   const isWorking = (link: Link): boolean =>
     linked.has(link.peer) && isPeerConnectionUsable(link, history) && !isIdle(link);
