@@ -91,6 +91,7 @@ const MAY_IMPORT = new Map<string, readonly string[]>([
 /** The groups and top-level files of `quorum`. Each may import only those that precede it. */
 const QUORUM_ORDER = [
   'conditions.ts',
+  'flags.ts',
   'members',
   'input.ts',
   'connections',

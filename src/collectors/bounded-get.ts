@@ -37,9 +37,10 @@ export type HttpGetResult =
   | { readonly kind: 'too-long'; readonly reason: string }
   /** The response is not valid HTTP, or was incomplete at the timeout. */
   | { readonly kind: 'invalid'; readonly reason: string }
+  | { readonly kind: 'no-route'; readonly reason: string }
   /**
    * The request failed for a local reason, which says nothing about the remote host: the host name
-   * did not resolve, there is no route, or this process was suspended.
+   * did not resolve, or this process was suspended.
    */
   | { readonly kind: 'not-asked'; readonly reason: string };
 
@@ -195,5 +196,6 @@ function classifyError(error: NodeJS.ErrnoException): HttpGetResult {
     return { kind: 'invalid', reason: `the TLS connection failed with ${code}` };
   // The kernel gave up connecting before the request's own timeout expired.
   if (code === 'ETIMEDOUT') return { kind: 'timeout', reason: code };
-  return { kind: 'not-asked', reason: code };
+  const hasNoRoute = code === 'EHOSTUNREACH' || code === 'ENETUNREACH';
+  return { kind: hasNoRoute ? 'no-route' : 'not-asked', reason: code };
 }

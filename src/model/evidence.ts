@@ -50,6 +50,8 @@ export type PeerResponse =
   /** Nothing arrived before the timeout. Only this result can indicate a network partition. */
   | { readonly kind: 'timeout'; readonly reason: string }
   | { readonly kind: 'refused' | 'reset' | 'invalid'; readonly reason: string }
+  /** The kernel or a router has no route to the peer, or the peer's node does not answer ARP requests. */
+  | { readonly kind: 'no-route'; readonly reason: string }
   | { readonly kind: 'http-error'; readonly status: number; readonly reason: string }
   /**
    * The result says nothing about the peer, because the request was never sent or the local sidecar
@@ -63,6 +65,7 @@ export const PEER_RESPONSE_KINDS = [
   'timeout',
   'refused',
   'reset',
+  'no-route',
   'http-error',
   'invalid',
   'not-asked',

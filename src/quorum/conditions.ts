@@ -14,21 +14,13 @@ export type TrackedConditionKey =
   /** The local server is trying to connect to this address and port. */
   | `connecting ${string} ${number}`
   | 'server-running'
-  /** The running server has answered a status request. */
-  | 'server-answered'
-  /** The pod has had a data server beside its voter since the sidecar started. */
-  | 'had-data-server'
   /** The members file enables TLS between the members. */
   | 'quorum-tls-in-file'
-  /** When the server last served, it reached its peers at addresses that no member has. */
-  | 'translated-addresses'
-  /** A member of a gossip cluster has a working peer, or has lost the last one since it started. */
-  | 'has-peer'
+  /** A member of a gossip cluster has lost the last working peer that it had. */
   | 'lost-peers'
   /** A connection on the coordinator's port has closed. The suffix identifies the connection. */
   | `closed ${string}`
   /** Such connections have appeared since the sidecar started, and the latest scan found no new one. */
-  | 'had-heartbeats'
   | 'no-heartbeats'
   | `role ${MemberRole}`
   /**

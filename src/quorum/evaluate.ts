@@ -15,6 +15,7 @@ import {
   areMembersListedByServiceIp,
   replaceServiceIpsWithPodIps,
 } from './connections/identify-peers.ts';
+import { updatePeerSilences } from './connections/peer-silence.ts';
 import { buildPeerTable, type QuorumRuleInput } from './connections/peer-table.ts';
 import {
   detectHungServer,
@@ -98,9 +99,10 @@ function evaluateScan(
     silences,
     counterSamples: previous.counterSamples,
     peers,
-    voterListDifference: compareVoterLists(configured, scan.settings.ensemble),
+    voterListDifference: compareVoterLists(configured, scan.settings.ensemble, observation.names),
     addressHistory: updateAddressHistory(previous.addressHistory, scan.members),
     traffic: updatePeerTrafficTotals(previous.traffic, scan),
+    peerSilences: updatePeerSilences(previous.peerSilences, input),
     lastStableLinks: recordWhenPeersWereLastConnected(previous.lastStableLinks, input),
   };
 
@@ -210,6 +212,8 @@ function buildLinkHistory(
   );
   return {
     ...tracker,
+    flags: previous.flags,
+    peerAddresses: previous.peerAddresses,
     syncingLinks: findSnapshotTransferConnections(scan),
     faultyPeers: findFaultyPeers(scan, tracker),
     queues,

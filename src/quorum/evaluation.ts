@@ -2,6 +2,7 @@ import type { Readiness } from '../model/readiness.ts';
 import type { KernelTcpCounters } from '../model/report.ts';
 import type { SocketTable } from '../model/socket.ts';
 import type { HeartbeatsByPeer, PeerHeartbeatOutage } from './connections/heartbeat.ts';
+import type { PeerSilences } from './connections/peer-silence.ts';
 import type { QuorumRuleInput } from './connections/peer-table.ts';
 import type { LastConnectedTimeByMember, TrafficByPeer } from './connections/traffic.ts';
 import type { EnsembleEvaluation } from './ensemble/evaluate-ensemble.ts';
@@ -33,6 +34,7 @@ export interface PeerNetworkHistory {
   readonly heartbeats: HeartbeatsByPeer;
   /** Samples of the kernel's network counters from the last two minutes, oldest first. */
   readonly counterSamples: readonly KernelCounterSample[];
+  readonly peerSilences: PeerSilences;
   readonly traffic: TrafficByPeer;
   readonly lastStableLinks: LastConnectedTimeByMember;
 }

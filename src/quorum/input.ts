@@ -3,6 +3,7 @@ import type { Observation } from '../model/observation.ts';
 import type { Ensemble, EvaluationSettings } from '../model/settings.ts';
 import type { Address } from '../model/socket.ts';
 import type { ConditionTracker } from './conditions.ts';
+import type { Flag } from './flags.ts';
 import type { Member } from './members/resolve-members.ts';
 
 /**
@@ -10,6 +11,9 @@ import type { Member } from './members/resolve-members.ts';
  * such as queues that do not drain and missed heartbeats.
  */
 export interface PeerConnectionHistory extends ConditionTracker {
+  readonly flags: ReadonlySet<Flag>;
+  /** The addresses that the previous scan did not take for clients on the port that determines the quorum. */
+  readonly peerAddresses: ReadonlySet<Address | null>;
   readonly queues: SocketQueueStates;
   /** True if the local server has stopped reading data or accepting connections. */
   readonly isServerHung: boolean;

@@ -16,16 +16,18 @@ import {
   isTrackedSocketStillPresent,
   listSocketTrackingKeys,
 } from './connections/peer-connections.ts';
+import { countConnectedPeers, listQuorumLinks } from './connections/peer-table.ts';
 import { listEnsembleConditionKeys } from './ensemble/evaluate-ensemble.ts';
 import type { Evaluation, KernelCounterSample, PeerNetworkHistory } from './evaluation.ts';
+import { type Flag, flagIf } from './flags.ts';
 import type { SocketQueueStates } from './input.ts';
 import type { ConnectFailure } from './local/connect-failures.ts';
 import { listCoordinatorHeartbeatConditions } from './local/coordinator-heartbeats.ts';
 import { listPeerFaultTrackingKeys } from './local/faulty-peers.ts';
 import { countVotersWithUnknownAddress } from './local/in-quorum.ts';
-import { listTranslationConditions, type OldAddress } from './local/old-addresses.ts';
+import { type OldAddress, usesTranslatedAddresses } from './local/old-addresses.ts';
 import { isServerFaultTheOnlyProblem } from './local/quorum-status.ts';
-import { listGossipConditions } from './local/rules/gossip.ts';
+import { hasLostLastPeer } from './local/rules/gossip.ts';
 import { hasServerAnswered } from './local/server-faults.ts';
 import { listOutvotedPrimaryConditions } from './local/watched-primaries.ts';
 import { listMemberAddresses, type Member, resolveMembers } from './members/resolve-members.ts';
@@ -36,6 +38,8 @@ import { INITIAL_MISSING_POD_STATE } from './readiness/missing-pod.ts';
 /** Everything that the sidecar remembers from one scan of the pod's sockets to the next. */
 export interface StateBetweenScans extends ReadinessState, PeerNetworkHistory {
   readonly conditions: ConditionAges;
+  readonly flags: ReadonlySet<Flag>;
+  readonly peerAddresses: ReadonlySet<Address | null>;
   readonly queues: SocketQueueStates;
   readonly connectFailures: readonly ConnectFailure[];
   readonly oldAddresses: readonly OldAddress[];
@@ -76,6 +80,9 @@ export interface StateBetweenScans extends ReadinessState, PeerNetworkHistory {
 
 export const STATE_BEFORE_FIRST_SCAN: StateBetweenScans = {
   conditions: new Map(),
+  flags: new Set(),
+  peerAddresses: new Set(),
+  peerSilences: new Map(),
   queues: new Map(),
   heartbeats: new Map(),
   traffic: new Map(),
@@ -105,7 +112,7 @@ export const STATE_BEFORE_FIRST_SCAN: StateBetweenScans = {
 export function buildStateForNextScan(
   before: StateBetweenScans,
   evaluation: Evaluation,
-  findingConditions: readonly TrackedConditionKey[],
+  tracked: { readonly conditions: readonly TrackedConditionKey[]; readonly flags: readonly Flag[] },
   outages: Outages,
 ): StateBetweenScans {
   const { observation, sockets, quorumStatus, history, members, readiness } = evaluation;
@@ -124,8 +131,11 @@ export function buildStateForNextScan(
     missingPods: evaluation.missingPods,
     conditions: updateConditionAges(history, [
       ...listActiveConditions(evaluation),
-      ...findingConditions,
+      ...tracked.conditions,
     ]),
+    flags: new Set([...listFlags(evaluation), ...tracked.flags]),
+    peerAddresses: new Set(listQuorumLinks(evaluation.peerTable).map(({ peer }) => peer)),
+    peerSilences: evaluation.peerSilences,
     queues: history.queues,
     counterSamples: updateCounterSamples(before.counterSamples, observation),
     hadUnmatchedVotes:
@@ -173,6 +183,8 @@ export function retainSocketHistoryUntilRescan(
     missingPods: before.missingPods,
     outages: before.outages,
     conditions: merge(before.conditions, after.conditions),
+    flags: new Set([...before.flags, ...after.flags]),
+    peerAddresses: new Set([...before.peerAddresses, ...after.peerAddresses]),
     queues: merge(before.queues, after.queues),
     heartbeats: new Map([...before.heartbeats, ...after.heartbeats]),
   };
@@ -186,14 +198,25 @@ function listActiveConditions(evaluation: Evaluation): TrackedConditionKey[] {
     ...listEnsembleConditionKeys(evaluation),
     ...listCoordinatorHeartbeatConditions(evaluation),
     ...listOutvotedPrimaryConditions(evaluation.observation),
-    ...listTranslationConditions(evaluation),
     `role ${role}`,
   ];
-  if (role !== 'absent') active.push('server-running', ...listGossipConditions(evaluation));
-  if (role !== 'absent' && hasServerAnswered(evaluation)) active.push('server-answered');
+  if (role !== 'absent') active.push('server-running');
+  if (role !== 'absent' && hasLostLastPeer(evaluation)) active.push('lost-peers');
   if (inQuorum.kind === 'in' || isServerFaultTheOnlyProblem(evaluation.quorumStatus))
     active.push(`in-quorum ${basis}`);
   return active;
+}
+
+function listFlags(evaluation: Evaluation): Flag[] {
+  const { quorumStatus, history, peerTable } = evaluation;
+  const isRunning = quorumStatus.role !== 'absent';
+  const hadPeer = history.flags.has('had-peer') || countConnectedPeers(peerTable) > 0;
+  return [
+    ...flagIf(isRunning && hasServerAnswered(evaluation), 'server-answered'),
+    ...flagIf(isRunning && hadPeer, 'had-peer'),
+    ...flagIf(listCoordinatorHeartbeatConditions(evaluation).length > 0, 'had-heartbeats'),
+    ...flagIf(usesTranslatedAddresses(evaluation), 'translated-addresses'),
+  ];
 }
 
 /**

@@ -35,12 +35,12 @@ export function assessMemberHealth(
     return { ...NO_POST_SCAN_ACTIONS, report: buildFailedScanReport(observation, settings), state };
   }
   const evaluation = evaluateQuorumAndReadiness(table, observation, state, settings);
-  const { findings, conditions } = detectFindings(evaluation);
+  const { findings, ...tracked } = detectFindings(evaluation);
   const blocked = findBlockedWrites(evaluation, findings);
   const outages = updateOutages(state, evaluation, blocked.reason);
   return {
     ...planPostScanActions(evaluation),
     report: buildReport(evaluation, { findings, blocked, outages }),
-    state: buildStateForNextScan(state, evaluation, conditions, outages),
+    state: buildStateForNextScan(state, evaluation, tracked, outages),
   };
 }

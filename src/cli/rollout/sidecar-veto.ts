@@ -104,7 +104,7 @@ async function requestAnswer(
   if (response.kind === 'body') return response.text;
   // A sidecar that rejects every request of this command wants a password or a certificate, or does
   // not listen on the address that a port-forward uses.
-  const isLate = response.kind === 'timeout' || response.kind === 'not-asked';
+  const isLate = ['timeout', 'no-route', 'not-asked'].includes(response.kind);
   const wantsLogin = response.kind === 'http-error' && [401, 403].includes(response.status);
   return describeMissingAnswer(response.reason, isLate || (hasReported && !wantsLogin && !usesTls));
 }

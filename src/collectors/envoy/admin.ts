@@ -215,6 +215,7 @@ async function getJson(
     case 'timeout':
       return { kind: result.kind, reason: result.reason };
     case 'refused':
+    case 'no-route':
     case 'not-asked':
       return { kind: 'no-listener', reason: result.reason };
     default:

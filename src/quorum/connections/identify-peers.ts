@@ -10,7 +10,12 @@ import {
 import { type Address, isIPv6, isLoopback } from '../../model/socket.ts';
 import { groupBy, memoizeByObject } from '../../util/pure/collections.ts';
 import type { QuorumEvaluationInput } from '../input.ts';
-import { findMemberByAddress, listNamedPeers, type Member } from '../members/resolve-members.ts';
+import {
+  findMemberByAddress,
+  hasNeverResolved,
+  listNamedPeers,
+  type Member,
+} from '../members/resolve-members.ts';
 import {
   getConnectionsByPortName,
   getSocketsFirstSeenMs,
@@ -46,11 +51,6 @@ export function identifyPeer(
   if (!members.some(hasNeverResolved)) return { member, evidence: 'none' };
   const isDialed = links.some(({ direction }) => direction === 'outbound');
   return { member, evidence: isDialed ? 'dialed' : 'unresolved' };
-}
-
-/** Returns true if DNS fails for a peer's name. A name that DNS denies belongs to a pod that does not exist. */
-export function hasNeverResolved({ self, answer, addresses }: Member): boolean {
-  return !self && answer?.kind === 'failed' && addresses.length === 0;
 }
 
 /** Failed lookups are ignored, so that a DNS failure cannot make a stranger look like a replaced pod. */
@@ -105,7 +105,10 @@ export function findClients(
       .map(({ peer }) => peer),
   );
   const isMember = (address: Address): boolean =>
-    dialed.has(address) || findMemberByAddress(members, address) !== undefined;
+    dialed.has(address) ||
+    // If two members dial each other at once, the server may keep only the inbound connection.
+    (!areMembersKnown && !dialsAll && history.peerAddresses.has(address)) ||
+    findMemberByAddress(members, address) !== undefined;
   // If members have N connections to the mesh proxy, assume that N of the hidden connections are theirs.
   const proxied = sockets.capturedPeers.flatMap(({ address, rows }) =>
     isMember(address) ? rows.filter(({ state }) => state === 'established') : [],

@@ -33,7 +33,8 @@ export function recordPeerResponse(
       silentSinceMs: memory.silentSinceMs ?? askedMs,
     };
   }
-  if (answer.kind === 'not-asked') return memory;
+  // A node that has failed causes this error between two timeouts.
+  if (answer.kind === 'not-asked' || answer.kind === 'no-route') return memory;
   const isReport = answer.kind === 'answered' || answer.kind === 'not-understood';
   const lastAnswerMs = isReport ? askedMs + answer.rttMs : memory.lastAnswerMs;
   return { ...memory, lastAnswerMs, timeouts: 0, silentSinceMs: null };
@@ -93,7 +94,7 @@ export function evaluateReachability(
   }
   // Only timeouts indicate that the peer is unreachable. Other errors, such as a request that the
   // local sidecar failed to send, leave the result unknown.
-  if (answer !== 'timeout' && answer !== 'not-asked') return 'unknown';
+  if (answer !== 'timeout' && answer !== 'not-asked' && answer !== 'no-route') return 'unknown';
   if (memory.timeouts >= MIN_TIMEOUTS) return 'probe-unanswered';
   return asked.atMs - memory.lastAnswerMs <= RESPONSE_VALID_MS ? 'answered' : 'unknown';
 }

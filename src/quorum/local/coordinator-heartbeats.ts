@@ -27,7 +27,7 @@ export function findCoordinatorPort({ ports }: Profile): PortSpec | undefined {
 /** Lists the conditions that record the closed connections, and since when no new one has appeared. */
 export function listCoordinatorHeartbeatConditions({
   settings,
-  history: { conditions },
+  history: { conditions, flags },
   table,
 }: HeartbeatInput): TrackedConditionKey[] {
   const spec = findCoordinatorPort(settings.profile);
@@ -38,8 +38,8 @@ export function listCoordinatorHeartbeatConditions({
       ({ local, remote }): TrackedConditionKey =>
         `closed ${local.port} ${remote.address} ${remote.port}`,
     );
-  if (closed.some((key) => !conditions.has(key))) return [...closed, 'had-heartbeats'];
-  return conditions.has('had-heartbeats') ? [...closed, 'had-heartbeats', 'no-heartbeats'] : [];
+  if (closed.some((key) => !conditions.has(key))) return closed;
+  return flags.has('had-heartbeats') ? [...closed, 'no-heartbeats'] : [];
 }
 
 /** Returns null if the system has no such heartbeats, or if a single scan cannot show their age. */

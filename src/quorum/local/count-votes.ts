@@ -7,7 +7,6 @@ import {
 } from '../../model/profile.ts';
 import {
   countTranslatedVoters,
-  hasNeverResolved,
   includesProxyInboundSockets,
 } from '../connections/identify-peers.ts';
 import { isConnectionSeenInTwoScans, isPendingConnect } from '../connections/peer-connections.ts';
@@ -17,7 +16,7 @@ import {
   type Peer,
   type QuorumRuleInput,
 } from '../connections/peer-table.ts';
-import { countObservers, type Member } from '../members/resolve-members.ts';
+import { countObservers, hasNeverResolved, type Member } from '../members/resolve-members.ts';
 import {
   createUnknownMembership,
   decideQuorumFromVoteCount,

@@ -22,6 +22,7 @@ import type { Member } from '../members/resolve-members.ts';
 import { getConnectedVoterCount, isConnectionListComplete } from './in-quorum.ts';
 import { getPeerReport } from './peer-report.ts';
 import type { QuorumStatus } from './quorum-status.ts';
+import { isLostPeerUnreplaced } from './rules/gossip.ts';
 
 /**
  * Another member from the member list, and the status of the local server's connections with it.
@@ -123,14 +124,14 @@ export function countMissingVoters(input: QuorumRuleInput, quorumStatus: QuorumS
   const { rows, ambiguousCount } = peerTable;
   const { profile } = settings;
   const spec = getQuorumPort(profile);
-  if (spec === null || size === null || !isConnectionListComplete(sockets, spec)) return 0;
-  if (!needsMajority(profile.quorum)) {
+  if (spec === null || !isConnectionListComplete(sockets, spec)) return 0;
+  if (!needsMajority(profile.quorum) && quorumStatus.role === 'member') {
     // Without a count of votes, peers are known to be missing only if none is connected.
-    const isAlone = ambiguousCount === 0 && rows.every(({ status }) => status === 'missing');
-    return quorumStatus.role === 'member' && isAlone ? size - 1 : 0;
+    if (rows.some(({ status }) => status !== 'missing')) return 0;
+    return ambiguousCount === 0 && size !== null ? size - 1 : Number(isLostPeerUnreplaced(input));
   }
   const votes = getConnectedVoterCount(quorumStatus);
-  if (votes === null) return 0;
+  if (votes === null || size === null) return 0;
   // Under the rule `star`, a follower that the leader is still dialing has no vote, so it counts as failing.
   const isDialed = (link: Link): boolean =>
     profile.quorum.kind === 'star' &&

@@ -4,7 +4,7 @@
  */
 import { isAddress } from '../../model/names.ts';
 import type { Address } from '../../model/socket.ts';
-import { isOneShotScan, type TrackedConditionKey } from '../conditions.ts';
+import { isOneShotScan } from '../conditions.ts';
 import { getSocketAge, isConnectionSeenInTwoScans } from '../connections/peer-connections.ts';
 import type { QuorumRuleInput } from '../connections/peer-table.ts';
 import {
@@ -41,7 +41,6 @@ type OldAddressInput = QuorumRuleInput & {
 /** Servers wait up to a minute between two attempts. */
 const RETENTION_MS = 75_000;
 const MAX_OLD_ADDRESSES = 256;
-const TRANSLATED = 'translated-addresses';
 
 export function updateOldAddresses(
   previous: readonly OldAddress[],
@@ -65,23 +64,21 @@ export function updateOldAddresses(
 }
 
 /**
- * Remembers that the server has served over connections to addresses that no member has. Its members
+ * Returns true if the server has served over connections to addresses that no member has. Its members
  * then announce the addresses of a Service or of NAT, so its list never matches their pods.
  */
-export function listTranslationConditions(input: OldAddressInput): TrackedConditionKey[] {
+export function usesTranslatedAddresses(input: OldAddressInput): boolean {
   const { observation, sockets, members, history } = input;
   const isServing = getFreshServerStatus(observation)?.status.state === 'serving';
-  const isTranslated =
-    isServing && areAllAddressesKnown(members)
-      ? sockets.links.some(
-          ({ direction, state, peer }) =>
-            direction === 'outbound' &&
-            state === 'up' &&
-            peer !== null &&
-            !belongsToMember(input, members, peer),
-        )
-      : history.conditions.has(TRANSLATED);
-  return isTranslated ? [TRANSLATED] : [];
+  return isServing && areAllAddressesKnown(members)
+    ? sockets.links.some(
+        ({ direction, state, peer }) =>
+          direction === 'outbound' &&
+          state === 'up' &&
+          peer !== null &&
+          !belongsToMember(input, members, peer),
+      )
+    : history.flags.has('translated-addresses');
 }
 
 function areAllAddressesKnown(members: readonly Member[]): boolean {
@@ -160,7 +157,7 @@ function listOldMemberAddresses(input: OldAddressInput): AddressUse[] {
   const { observation, configuredEnsemble, settings, sockets, quorumStatus } = input;
   const entries = getFreshServerStatus(observation)?.status.members ?? [];
   if (quorumStatus.inQuorumByLinks.kind !== 'out' || entries.length === 0) return [];
-  if (input.history.conditions.has(TRANSLATED) || input.hasServiceAddresses) return [];
+  if (input.history.flags.has('translated-addresses') || input.hasServiceAddresses) return [];
   // The evaluation's own members include the addresses from the server's list.
   const { names } = observation;
   const pods = resolveMembers(configuredEnsemble, names, settings.podName, sockets.podAddresses);

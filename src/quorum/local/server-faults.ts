@@ -37,9 +37,7 @@ export function getFreshServerStatus({
 export function hasServerAnswered({ observation, history }: QuorumEvaluationInput): boolean {
   const status = getFreshServerStatus(observation)?.status;
   return (
-    history.conditions.has('server-answered') ||
-    isReadable(status) ||
-    status?.state === 'unauthorized'
+    history.flags.has('server-answered') || isReadable(status) || status?.state === 'unauthorized'
   );
 }
 

@@ -278,3 +278,8 @@ export function isDnsRecheckDue(
 export function listNamedPeers(members: readonly Member[]): Member[] {
   return members.filter(({ self, literal }) => !self && !literal);
 }
+
+/** Returns true if DNS fails for a peer's name. A name that DNS denies belongs to a pod that does not exist. */
+export function hasNeverResolved({ self, answer, addresses }: Member): boolean {
+  return !self && answer?.kind === 'failed' && addresses.length === 0;
+}

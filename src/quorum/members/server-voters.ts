@@ -14,6 +14,8 @@ import { findLeaderMembers } from './leader-members.ts';
 import {
   findMemberByAddress,
   getCustomQuorumDefinition,
+  hasNeverResolved,
+  listNamedPeers,
   type Member,
   resolveMembers,
 } from './resolve-members.ts';
@@ -157,7 +159,10 @@ function mergeMemberLists(
   const added = listed.filter(({ name }) => !knownNames.has(name));
   // A member that only the server lists may be a configured member under another name, such as that
   // of its Service. Keep the configured list if that is possible.
+  // Without DNS, nothing can be matched, and the addresses that the server uses are all that is known.
+  const isDnsMissing = lacksDns(resolved) && added.every(({ literal }) => literal);
   const mayBeAliases =
+    !isDnsMissing &&
     added.length > 0 &&
     known.some(({ name, observer }) => !listedNames.has(name) && !(isLeaderOnly && observer)) &&
     (matches.every((match) => match === undefined) ||
@@ -187,6 +192,11 @@ function mergeMemberLists(
   return resolveMembers(ensemble, names, podName, podAddresses).some((member) => member.self)
     ? ensemble
     : configured;
+}
+
+function lacksDns(members: readonly Member[]): boolean {
+  const named = listNamedPeers(members);
+  return named.length > 0 && named.every(hasNeverResolved);
 }
 
 /**
@@ -239,8 +249,9 @@ function createMemberFinder(
  * (`actual`). Returns null if they agree.
  */
 export function compareVoterLists(
-  { ensemble: configured, profile: { quorum } }: EvaluationSettings,
+  { ensemble: configured, profile: { quorum }, podName }: EvaluationSettings,
   actual: Ensemble,
+  names: DnsAnswers,
 ): VoterListDifference | null {
   if (actual === configured || actual.kind !== 'members' || configured.kind === 'unset')
     return null;
@@ -255,6 +266,11 @@ export function compareVoterLists(
     return onServer.size === expected ? null : { onlyOnServer: [], onlyConfigured: [] };
   }
   const inConfiguration = listNames(configured.members);
+  if (
+    inConfiguration.size === onServer.size &&
+    lacksDns(resolveMembers(configured, names, podName, []))
+  )
+    return null;
   const onlyOnServer = [...onServer].filter((name) => !inConfiguration.has(name));
   const onlyConfigured = [...inConfiguration].filter((name) => !onServer.has(name));
   return onlyOnServer.length + onlyConfigured.length === 0

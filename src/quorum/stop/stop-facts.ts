@@ -38,6 +38,8 @@ export interface MemberEvidence {
   readonly absence: 'confirmed' | 'disputed' | 'unknown';
   /** The result of a test of the election port. It also fails if the member's sidecar sees such a fault. */
   readonly electionPort: CheckResult;
+  /** True if the latest request to the member's sidecar failed because there is no route to its pod. */
+  readonly hasNoRoute?: boolean | undefined;
   /** What the member's server has recently said about its own stop. Null if it has said nothing. */
   readonly status: Pick<
     ServerStatus,
@@ -104,7 +106,7 @@ export interface StopEvidence {
 
 export interface StopMember
   extends MemberFacts,
-    Pick<MemberEvidence, 'electionPort' | 'meshPaths' | 'status'> {
+    Pick<MemberEvidence, 'electionPort' | 'hasNoRoute' | 'meshPaths' | 'status'> {
   /** Why the vote of a member that seems to work does not count, as a clause. */
   readonly missingEvidence: string | null;
   /**
@@ -149,7 +151,7 @@ export function buildStopFacts(
 
   function confirmMember(member: MemberFacts): StopMember {
     const evidence = getEvidence(member.name);
-    const { voteEvidence, absence, electionPort, meshPaths, status } = evidence;
+    const { voteEvidence, absence, electionPort, hasNoRoute, meshPaths, status } = evidence;
     const missingEvidence = member.vote === 'confirmed' ? describeMissingEvidence(evidence) : null;
     const hasNoVote = member.vote === 'none';
     return {
@@ -162,6 +164,7 @@ export function buildStopFacts(
       }),
       canElect: electionPort !== 'failed' && member.canElect,
       electionPort,
+      hasNoRoute,
       meshPaths,
       // A node outside a ring regards all others as down, but they already work without it.
       status: hasNoVote && reported.rule.kind === 'gossip' ? null : status,

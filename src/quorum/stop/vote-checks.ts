@@ -139,9 +139,13 @@ export function checkElection(stop: Stop): OptionalOutcome {
   const unable = listUnableIfNeeded(({ canElect }) => canElect === false);
   if (unable.length > 0) {
     const names = formatMemberNames(facts, unable);
+    const policyAdvice = facts.mesh === null ? '; check the NetworkPolicies' : '';
+    const advice = unable.some(({ hasNoRoute }) => hasNoRoute)
+      ? '; check the nodes and the pod network, which has no route there'
+      : policyAdvice;
     const reason =
       facts.testsElectionPorts && unable.every(({ electionPort }) => electionPort === 'failed')
-        ? `the election port of ${names} does not respond, so the remaining voters may be unable to elect a new leader${facts.mesh === null ? '; check the NetworkPolicies' : ''}`
+        ? `the election port of ${names} does not respond, so the remaining voters may be unable to elect a new leader${advice}`
         : `${names} cannot take part in an election, so the quorum would not survive the next one`;
     return failCheck(reason, 'quorum-at-risk');
   }

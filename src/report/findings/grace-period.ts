@@ -7,13 +7,19 @@ const STARTUP_GRACE_MS = 30_000;
 /** The time that an election may take, including the timeout for a member that is gone. */
 const ELECTION_GRACE_MS = 10_000;
 
-const STARTING: TrackedConditionKey = 'finding no-quorum starting';
 const OUTAGE: TrackedConditionKey = 'finding no-quorum outage';
 
-export function listStartupAndOutageConditions(evaluation: Evaluation): TrackedConditionKey[] {
-  if (evaluation.quorumStatus.role === 'absent') return [STARTING];
-  if (isReadyAndInQuorum(evaluation)) return [];
-  return isServerStartingUp(evaluation) ? [STARTING, OUTAGE] : [OUTAGE];
+export function listOutageConditions(evaluation: Evaluation): TrackedConditionKey[] {
+  return evaluation.quorumStatus.role === 'absent' || isReadyAndInQuorum(evaluation)
+    ? []
+    : [OUTAGE];
+}
+
+export function isServerStartPending(evaluation: Evaluation): boolean {
+  return (
+    evaluation.quorumStatus.role === 'absent' ||
+    (!isReadyAndInQuorum(evaluation) && isServerStartingUp(evaluation))
+  );
 }
 
 /**
@@ -52,7 +58,7 @@ export function hasOutageLasted({ history }: Evaluation, durationMs: number): bo
 export function isServerStartingUp({ quorumStatus, history }: Evaluation): boolean {
   return (
     quorumStatus.role !== 'absent' &&
-    history.conditions.has(STARTING) &&
+    history.flags.has('server-starting') &&
     !hasConditionLasted(history, 'server-running', STARTUP_GRACE_MS)
   );
 }

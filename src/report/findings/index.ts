@@ -2,6 +2,7 @@ import type { Finding } from '../../model/report.ts';
 import { type FindingCode, hasFindingTrait } from '../../problems/findings.ts';
 import { isOneShotScan, type TrackedConditionKey } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
+import { type Flag, flagIf } from '../../quorum/flags.ts';
 import { attributeSilenceToAbsentPods } from './absent-pods.ts';
 import { detectSlowAmbientElections } from './ambient-elections.ts';
 import { CAPACITY_DETECTORS } from './capacity.ts';
@@ -17,11 +18,16 @@ import {
 } from './finding.ts';
 import {
   isInStartupOrElectionGracePeriod,
-  listStartupAndOutageConditions,
+  isServerStartPending,
+  listOutageConditions,
 } from './grace-period.ts';
 import { detectIsolatedMember } from './isolation.ts';
 import { CONNECT_FAILURE_DETECTORS } from './join.ts';
-import { CONNECTION_PROBLEM_DETECTORS, listMissingPeerSymptoms } from './links.ts';
+import {
+  CONNECTION_PROBLEM_DETECTORS,
+  listMissingPeerSymptoms,
+  listSilentPeerFlags,
+} from './links.ts';
 import { attributeToLoneServer } from './lone-server.ts';
 import { listMemberListSymptoms, MEMBER_DETECTORS } from './member-names.ts';
 import { listMeshFaultSymptoms, MESH_DETECTORS } from './mesh.ts';
@@ -39,16 +45,16 @@ import {
 } from './multiple-writers.ts';
 import { listMtuBlackHoleSymptoms, NETWORK_DETECTORS } from './network.ts';
 import { appendNodePressureNote } from './node-pressure.ts';
-import { listQuorumTlsConditions } from './peer-facts.ts';
+import { doPeersBypassMesh, listQuorumTlsConditions } from './peer-facts.ts';
 import { detectUnreachablePeerSidecars } from './peer-sidecars.ts';
 import { PRIMARY_DETECTORS } from './primaries.ts';
 import { QUORUM_DETECTORS } from './quorum.ts';
-import { listStalledCommitSymptoms, REPLICATION_DETECTORS } from './replication.ts';
+import { haveCommitsStalled, REPLICATION_DETECTORS } from './replication.ts';
 import { SERVER_DETECTORS } from './server.ts';
 import { appendNotServingReason, SERVER_STATUS_DETECTORS } from './server-status.ts';
-import { detectStopRisks, listDataServerConditions } from './stop-risks.ts';
+import { detectStopRisks, hasHadDataServer } from './stop-risks.ts';
 import { detectUnlistedFollowers } from './unlisted-followers.ts';
-import { detectFailedZtunnel, listZtunnelSymptoms } from './ztunnel.ts';
+import { detectFailedZtunnel, isAmbientModeExpected, listZtunnelSymptoms } from './ztunnel.ts';
 
 const DETECTORS: readonly ProblemDetector[] = [
   ...QUORUM_DETECTORS,
@@ -82,8 +88,7 @@ const DETECTORS: readonly ProblemDetector[] = [
 /** Lists the conditions that detectors time themselves, such as the absence of each peer. */
 function listSymptomsToTrack(evaluation: Evaluation): TrackedConditionKey[] {
   return [
-    listStartupAndOutageConditions,
-    listStalledCommitSymptoms,
+    listOutageConditions,
     listAwaitedPeerSymptoms,
     listMissingPeerSymptoms,
     listMtuBlackHoleSymptoms,
@@ -91,21 +96,33 @@ function listSymptomsToTrack(evaluation: Evaluation): TrackedConditionKey[] {
     listMeshFaultSymptoms,
     listZtunnelSymptoms,
     listQuorumTlsConditions,
-    listDataServerConditions,
     listMultipleWriterSymptoms,
   ].flatMap((list) => list(evaluation));
 }
 
-/** Runs all detectors. Returns their findings, and the conditions whose age the next scan needs. */
+function listFlags(evaluation: Evaluation): Flag[] {
+  return [
+    ...flagIf(isServerStartPending(evaluation), 'server-starting'),
+    ...flagIf(haveCommitsStalled(evaluation), 'commits-stalled'),
+    ...flagIf(hasHadDataServer(evaluation), 'had-data-server'),
+    ...flagIf(isAmbientModeExpected(evaluation), 'ambient-mode'),
+    ...flagIf(doPeersBypassMesh(evaluation), 'bypasses-mesh'),
+    ...listSilentPeerFlags(evaluation),
+  ];
+}
+
+/** Runs all detectors. Returns their findings, and the conditions and flags that the next scan needs. */
 export function detectFindings(evaluation: Evaluation): {
   readonly findings: Finding[];
   readonly conditions: TrackedConditionKey[];
+  readonly flags: Flag[];
 } {
   const detected = DETECTORS.flatMap((detect) => detect(evaluation) ?? []);
   const { lasting, conditions } = selectLastingFindings(detected, evaluation.history);
   return {
     findings: rankFindings(lasting, evaluation),
     conditions: [...conditions, ...listSymptomsToTrack(evaluation)],
+    flags: listFlags(evaluation),
   };
 }
 

@@ -16,6 +16,7 @@ import {
 } from '../../quorum/connections/peer-connections.ts';
 import { listLinkedPeers } from '../../quorum/connections/peer-table.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
+import type { Flag } from '../../quorum/flags.ts';
 import {
   countVotersWithUnknownAddress,
   isConnectionListComplete,
@@ -42,7 +43,7 @@ import {
 } from './finding.ts';
 import { listUnresolvedMembers } from './member-dns.ts';
 import { findConfirmedMtuBlackHoleEvidence } from './network.ts';
-import { areAllPeersUnreachable, describeMissingPeers, isMeshConfigUnknown } from './peer-facts.ts';
+import { appearsIsolated, describeMissingPeers, isMeshConfigUnknown } from './peer-facts.ts';
 
 /** Detects peer connections that are stalled, silent, missing or closed while idle. */
 export const CONNECTION_PROBLEM_DETECTORS: readonly ProblemDetector[] = [
@@ -58,22 +59,22 @@ export const CONNECTION_PROBLEM_DETECTORS: readonly ProblemDetector[] = [
 export function listMissingPeerSymptoms(evaluation: Evaluation): TrackedConditionKey[] {
   const { members, peers, quorumStatus } = evaluation;
   if (members.length > 0)
-    return [
-      ...peers
-        .filter(lacksWorkingLink)
-        .map(({ name }): TrackedConditionKey => `finding peer-missing ${name}`),
-      ...peers
-        .filter((peer) => wasSilent(evaluation, peer))
-        .map(({ name }): TrackedConditionKey => `finding silent-peer ${name}`),
-    ];
+    return peers
+      .filter(lacksWorkingLink)
+      .map(({ name }): TrackedConditionKey => `finding peer-missing ${name}`);
   return countMissingVoters(evaluation, quorumStatus) > 0 ? ['finding peer-missing by-count'] : [];
+}
+
+export function listSilentPeerFlags(evaluation: Evaluation): Flag[] {
+  const silent = evaluation.peers.filter((peer) => wasSilent(evaluation, peer));
+  return silent.map(({ name }): Flag => `was-silent ${name}`);
 }
 
 /** Returns true if the peer is silent, or has had no working connection since it was. */
 function wasSilent({ silences, history }: Evaluation, peer: ConfiguredPeer): boolean {
   return (
     silences.some(({ peers }) => peers.some((address) => peer.addresses.includes(address))) ||
-    (lacksWorkingLink(peer) && history.conditions.has(`finding silent-peer ${peer.name}`))
+    (lacksWorkingLink(peer) && history.flags.has(`was-silent ${peer.name}`))
   );
 }
 
@@ -112,7 +113,7 @@ function detectStalledLink(evaluation: Evaluation): FindingWithoutSeverity | nul
   // The local server needs a restart if it is out of the quorum and all stalled connections go to
   // the old addresses of replaced pods. This can happen after a network partition.
   const mustRestart = moved.length === rows.length && quorumStatus.inQuorum.kind !== 'in';
-  const remedy = areAllPeersUnreachable(evaluation) ? ISOLATED_POD_REMEDY : SILENT_PEER_REMEDY;
+  const remedy = appearsIsolated(evaluation) ? ISOLATED_POD_REMEDY : SILENT_PEER_REMEDY;
   return {
     ...found,
     summary: `Established connections get no response from ${names}. ${bytes === 0 ? 'Keepalive probes' : `${bytes} bytes of data`} are being retransmitted.`,
@@ -264,6 +265,8 @@ function describeMissingCount(evaluation: Evaluation): string | null {
   const { profile, ensemble } = settings;
   const missing = countMissingVoters(evaluation, evaluation.quorumStatus);
   if (missing === 0 || !hasSymptomLasted(history, 'peer-missing', 'by-count')) return null;
+  if (profile.quorum.kind === 'gossip' && missing + 1 !== size)
+    return `at least ${missing} of the other members`;
   // Say "members" if the cluster has non-voting members, because the count does not show whether
   // the missing ones vote.
   return countObservers(ensemble) > 0 || profile.quorum.kind === 'gossip'

@@ -15,10 +15,12 @@ import {
 } from '../format.ts';
 import { hasSymptomLasted } from './durations.ts';
 import type { FindingWithoutSeverity, ProblemDetector } from './finding.ts';
+import { hasOutageLasted } from './grace-period.ts';
 import { detectProxyForwardingToLoopback, getEnvoyStatus } from './loopback-delivery.ts';
 import { detectMeshMisconfigurations } from './mesh-config.ts';
 import { detectPossiblePolicyDenial } from './mesh-policy.ts';
 import { adviseAddingMeshProxy, adviseExcludingPorts } from './mesh-remedies.ts';
+import { doPeersBypassMesh } from './peer-facts.ts';
 
 /** Detects faults that a service mesh causes. */
 export const MESH_DETECTORS: readonly ProblemDetector[] = [
@@ -82,6 +84,8 @@ function detectMissingSidecar(evaluation: Evaluation): FindingWithoutSeverity | 
  * leader election closes fewer.
  */
 const MIN_CLOSED_CONNECTIONS = 3;
+/** The kernel's TCP_TIMEWAIT_LEN. */
+const TIME_WAIT_MS = 60_000;
 
 /**
  * Detects peer connections that bypass the local proxy and close immediately. This suggests a port
@@ -93,6 +97,9 @@ function findInboundOnlyExclusion(evaluation: Evaluation): FindingWithoutSeverit
   // Ambient mode cannot exclude a port.
   if (sockets.mesh.kind === 'istio-ambient') return null;
   if (sockets.mesh.inbound !== 'unknown' || !isDisconnectedFromAllPeers(evaluation)) return null;
+  // The connections of a server that has exited, or of peers that have left, stay in TIME_WAIT too.
+  const mayHaveWorked = doPeersBypassMesh(evaluation) && !hasOutageLasted(evaluation, TIME_WAIT_MS);
+  if (evaluation.quorumStatus.role === 'absent' || mayHaveWorked) return null;
   const ports = listPeerPorts(settings.profile);
   const closed = table.timeWaits.filter(
     ({ local, remote }) =>

@@ -1,8 +1,13 @@
-import type { Link } from '../../model/link.ts';
-import { getElectionPort, requiresConnectionInEachDirection } from '../../model/profile.ts';
+import { isLinkEstablished, type Link } from '../../model/link.ts';
+import {
+  getConnectionsPerMemberPair,
+  getElectionPort,
+  requiresConnectionInEachDirection,
+} from '../../model/profile.ts';
 import type { Endpoint } from '../../model/socket.ts';
 import { getConditionAge, type TrackedConditionKey } from '../../quorum/conditions.ts';
 import { getConnectionsByPortName } from '../../quorum/connections/peer-connections.ts';
+import { findPeerLostLast } from '../../quorum/connections/peer-silence.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import type { ConfiguredPeer } from '../../quorum/local/missing-peers.ts';
 import { getPeerReport } from '../../quorum/local/peer-report.ts';
@@ -60,12 +65,44 @@ export function countPeersConnectedOnElectionPort(evaluation: Evaluation): numbe
  * peer that is down then looks the same as one that the mesh rejects, because the proxy accepts
  * every connection.
  */
-export function isMeshConfigUnknown({ sockets, observation }: Evaluation): boolean {
-  return sockets.mesh.kind !== 'none' && observation.asked.envoy?.answer.kind !== 'answered';
+export function isMeshConfigUnknown(evaluation: Evaluation): boolean {
+  return (
+    mayMeshCarryPeers(evaluation) && evaluation.observation.asked.envoy?.answer.kind !== 'answered'
+  );
+}
+
+export function mayMeshCarryPeers(evaluation: Evaluation): boolean {
+  return evaluation.sockets.mesh.kind !== 'none' && !doPeersBypassMesh(evaluation);
+}
+
+/** Returns true if the pod has a mesh proxy, but the member has worked over direct connections on all peer ports. */
+export function doPeersBypassMesh({
+  sockets,
+  settings,
+  quorumStatus,
+  history,
+  peerTable,
+}: Evaluation): boolean {
+  const { kind, inbound } = sockets.mesh;
+  // These proxies deliver a connection with its source address, so that it looks direct.
+  if (kind === 'none' || kind === 'istio-ambient' || inbound === 'original-source') return false;
+  const open = peerTable.links.filter(isLinkEstablished);
+  if (open.some(({ path, peer }) => path !== 'direct' || peer === null)) return false;
+  const ports = settings.profile.ports.filter((spec) => getConnectionsPerMemberPair(spec) !== null);
+  return (
+    history.flags.has('bypasses-mesh') ||
+    (quorumStatus.inQuorum.kind === 'in' &&
+      ports.every((spec) => open.some(({ role }) => role === spec.role)))
+  );
+}
+
+/** Returns true if all peers have stopped responding at the same time, which points to this pod's own network. */
+export function appearsIsolated(evaluation: Evaluation): boolean {
+  return areAllPeersUnreachable(evaluation) && findPeerLostLast(evaluation.peerSilences) === null;
 }
 
 /** Returns true if established connections have stalled and packets to every peer are lost. */
-export function areAllPeersUnreachable({ sockets: { links }, peers, size }: Evaluation): boolean {
+function areAllPeersUnreachable({ sockets: { links }, peers, size }: Evaluation): boolean {
   const silent = new Set(
     links.filter(({ rows }) => rows.some((row) => row.retransmits > 0)).map(({ peer }) => peer),
   );
@@ -113,6 +150,18 @@ export function isTargetSuperseded(evaluation: Evaluation, target: Endpoint): bo
   );
 }
 
+/** Tells from a disconnected peer's own report what its server is doing. */
+export function getServerState(
+  { observation }: Evaluation,
+  { name, status }: ConfiguredPeer,
+): 'stopped' | 'faulty' | 'running' | 'unknown' {
+  const report = getPeerReport(observation, name);
+  if (status === 'syncing') return 'faulty';
+  if (report === null || report.verdict === 'unknown') return 'unknown';
+  if (report.role === 'absent') return 'stopped';
+  return status === 'not-serving' || report.fault === 'hung' ? 'faulty' : 'running';
+}
+
 /**
  * Explains why the given peers are disconnected. The text uses each peer's own sidecar report to
  * distinguish a stopped server from one that is running but cannot connect or vote.
@@ -121,17 +170,11 @@ export function describeMissingPeers(
   evaluation: Evaluation,
   peers: readonly ConfiguredPeer[],
 ): string {
-  const { observation, settings } = evaluation;
+  const { settings } = evaluation;
   const names = new Set(peers.map(({ name }) => name));
   const absent = listAbsentPods(evaluation).filter(({ name }) => names.has(name));
   const existing = peers.filter(({ name }) => !includesPeer(absent, name));
-  const groups = groupBy(existing, ({ name, status }) => {
-    const report = getPeerReport(observation, name);
-    if (status === 'syncing') return 'faulty';
-    if (report === null || report.verdict === 'unknown') return 'unknown';
-    if (report.role === 'absent') return 'stopped';
-    return status === 'not-serving' || report.fault === 'hung' ? 'faulty' : 'running';
-  });
+  const groups = groupBy(existing, (peer) => getServerState(evaluation, peer));
   const [stopped, faulty, running, unknown] = (
     ['stopped', 'faulty', 'running', 'unknown'] as const
   ).map((state) => formatNameList((groups.get(state) ?? []).map(({ name }) => name)));

@@ -10,6 +10,7 @@ import type { CauseAndRemedy, FindingWithoutSeverity } from './finding.ts';
 const CONNECTION_FAILURES: ReadonlySet<PeerResponse['kind']> = new Set([
   'reset',
   'refused',
+  'no-route',
   'timeout',
 ]);
 

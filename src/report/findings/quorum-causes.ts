@@ -19,8 +19,10 @@ import {
   isConnectionSeenInTwoScans,
   isPendingConnect,
 } from '../../quorum/connections/peer-connections.ts';
+import { findPeerLostLast } from '../../quorum/connections/peer-silence.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { getPeerReport } from '../../quorum/local/peer-report.ts';
+import { formatDuration } from '../../util/pure/duration.ts';
 import { formatNameList } from '../../util/pure/lists.ts';
 import { formatEndpoint, formatPeer, formatPeerPorts } from '../format.ts';
 import {
@@ -49,12 +51,14 @@ import { explainLoneServer } from './lone-server.ts';
 import { explainDnsOutage } from './member-dns.ts';
 import { adviseExcludingPorts, formatFilteredPorts } from './mesh-remedies.ts';
 import {
-  areAllPeersUnreachable,
+  appearsIsolated,
   countPeersConnectedOnElectionPort,
   describeMissingPeers,
+  getServerState,
   hasElectionMajority,
   isMeshConfigUnknown,
   listPeersWithoutWorkingConnection,
+  mayMeshCarryPeers,
 } from './peer-facts.ts';
 import { explainStaleAddresses, listStaleAddresses } from './stale-addresses.ts';
 
@@ -85,6 +89,8 @@ export const HUNG_SERVER_EXPLANATION: CauseAndRemedy = {
  */
 const EXPLAINERS: readonly ((evaluation: Evaluation) => CauseAndRemedy | null)[] = [
   explainTooFewPods,
+  explainLossesInTurn,
+  explainMissingRoutes,
   explainIsolation,
   // A server that waits for its peers can look hung, and a restart does not help even a hung one without DNS.
   explainDnsOutage,
@@ -129,8 +135,32 @@ export function explainTooFewPods(evaluation: Evaluation): CauseAndRemedy | null
   return absent.length === 0 ? null : explainByAbsentPods(absent);
 }
 
+function explainLossesInTurn(evaluation: Evaluation): CauseAndRemedy | null {
+  const last = findPeerLostLast(evaluation.peerSilences);
+  if (last === null) return null;
+  return {
+    cause: `The peers have stopped responding one after another. The last one was ${last.name}, which still sent data ${formatDuration(last.laterMs)} after the previous one had failed.`,
+    remedy: `Check the other pods and their nodes, starting with ${last.name} (kubectl get pod -o wide, kubectl get nodes). Start any stopped member on its existing volume. If the others work, check the network of this pod.`,
+    explainedBy: ['stale-peer-address'],
+  };
+}
+
+/** A network that rejects packets leaves no socket, so only the errors of the sidecar's own requests show it. */
+function explainMissingRoutes({ peers, observation }: Evaluation): CauseAndRemedy | null {
+  const answers = observation.asked.peers?.answer.answers;
+  const missing = peers.filter(({ status }) => status !== 'linked');
+  if (missing.length === 0 || missing.some(({ name }) => answers?.get(name)?.kind !== 'no-route'))
+    return null;
+  return {
+    cause: `This pod has no route to ${formatNameList(missing.map(({ name }) => name))}. Either the pod network is broken between the nodes, or the nodes of those pods have failed.`,
+    remedy:
+      'Check the nodes of this pod and its peers, and the routes of the pod network (CNI) between them (kubectl get pod -o wide, kubectl get nodes). Restarting the server does not help.',
+    explainedBy: ['stale-peer-address'],
+  };
+}
+
 function explainIsolation(evaluation: Evaluation): CauseAndRemedy | null {
-  if (!areAllPeersUnreachable(evaluation)) return null;
+  if (!appearsIsolated(evaluation)) return null;
   return {
     cause:
       'None of the other members responds. A network partition that isolates this pod is more likely than a failure of all of them at once.',
@@ -375,7 +405,7 @@ function explainRefusedSidecarRequests(evaluation: Evaluation): CauseAndRemedy |
 
 /** A configuration without a known fault does not clear the mesh, because not every fault is known. */
 function explainMesh(evaluation: Evaluation): CauseAndRemedy | null {
-  if (evaluation.sockets.mesh.kind === 'none') return null;
+  if (!mayMeshCarryPeers(evaluation)) return null;
   const mesh = describePossibleMeshFaults(evaluation);
   const missing = formatNameList(
     listPeersWithoutWorkingConnection(evaluation).map(({ name }) => name),
@@ -411,9 +441,9 @@ function describePossibleMeshFaults(evaluation: Evaluation): CauseAndRemedy {
 /** Extends an explanation that assumes that an accepted connection has reached the peer. */
 function addMeshHint(
   explanation: CauseAndRemedy | null,
-  { sockets }: Evaluation,
+  evaluation: Evaluation,
 ): CauseAndRemedy | null {
-  if (explanation === null || sockets.mesh.kind === 'none') return explanation;
+  if (explanation === null || !mayMeshCarryPeers(evaluation)) return explanation;
   return {
     ...explanation,
     cause: `${explanation.cause} The service mesh may also accept connections that it does not deliver.`,
@@ -464,5 +494,9 @@ function describeHiddenMesh({ sockets, settings }: Evaluation): string {
 }
 
 export function adviseCheckingPeers(evaluation: Evaluation): string {
-  return formatFindingRemedy('no-quorum', { PEER_PORTS: formatFilteredPorts(evaluation) });
+  const ports = formatFilteredPorts(evaluation);
+  const peers = listPeersWithoutWorkingConnection(evaluation);
+  return peers.length > 0 && peers.every((peer) => getServerState(evaluation, peer) === 'running')
+    ? `Read this server's log (kubectl logs), and compare its member list (${evaluation.settings.profile.advice.memberList}) with the pods' DNS names, because the other servers are running. If the log shows failed handshakes, check the TLS or SASL settings. If it shows refused connections, check the network policies for the ${ports}.`
+    : formatFindingRemedy('no-quorum', { PEER_PORTS: ports });
 }

@@ -1,5 +1,4 @@
 import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
-import type { TrackedConditionKey } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { getFreshServerStatus } from '../../quorum/local/server-faults.ts';
 import { formatDuration } from '../../util/pure/duration.ts';
@@ -16,14 +15,12 @@ export const REPLICATION_DETECTORS: readonly ProblemDetector[] = [
   detectSyncingMembers,
 ];
 
-const STALLED: TrackedConditionKey = 'finding commits-stalled unrecovered';
-
 /**
  * Remembers across scans that the local server's commits have stalled. This is needed because a
  * server with a stalled disk soon leaves the quorum and stops reporting its progress. The stall is
  * forgotten when the member recovers or restarts, or when a network fault explains it.
  */
-export function listStalledCommitSymptoms(evaluation: Evaluation): TrackedConditionKey[] {
+export function haveCommitsStalled(evaluation: Evaluation): boolean {
   const { quorumStatus, history, sockets } = evaluation;
   const { fault, role, inQuorumByLinks } = quorumStatus;
   if (
@@ -31,9 +28,9 @@ export function listStalledCommitSymptoms(evaluation: Evaluation): TrackedCondit
     isReadyAndInQuorum(evaluation) ||
     sockets.links.some(({ stall }) => stall === 'retransmission')
   )
-    return [];
+    return false;
   const isStalled = fault === 'commits-stalled' && inQuorumByLinks.kind === 'in';
-  return isStalled || history.conditions.has(STALLED) ? [STALLED] : [];
+  return isStalled || history.flags.has('commits-stalled');
 }
 
 const STALL_EXPLANATION: CauseAndRemedy = {
@@ -48,7 +45,8 @@ function detectStalledCommits(evaluation: Evaluation): FindingWithoutSeverity | 
   const server = getFreshServerStatus(observation);
   // Do not report a stall that began after the member lost its connections to the quorum, because
   // the lost connections already explain it.
-  if (quorumStatus.inQuorumByLinks.kind === 'out' && !history.conditions.has(STALLED)) return null;
+  if (quorumStatus.inQuorumByLinks.kind === 'out' && !history.flags.has('commits-stalled'))
+    return null;
   if (quorumStatus.fault === 'commits-stalled' && server?.status.commits) {
     const { position, pending } = server.status.commits;
     return {
@@ -59,7 +57,7 @@ function detectStalledCommits(evaluation: Evaluation): FindingWithoutSeverity | 
       ...STALL_EXPLANATION,
     };
   }
-  if (!history.conditions.has(STALLED) || !hasElectionMajority(evaluation)) return null;
+  if (!history.flags.has('commits-stalled') || !hasElectionMajority(evaluation)) return null;
   return {
     code: 'commits-stalled',
     certainty: 'suspected',

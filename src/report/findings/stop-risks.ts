@@ -5,7 +5,7 @@
 
 import type { ServerStatus } from '../../model/server-status.ts';
 import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
-import { isOneShotScan, type TrackedConditionKey } from '../../quorum/conditions.ts';
+import { isOneShotScan } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { getFreshServerStatus } from '../../quorum/local/server-faults.ts';
 import { formatNameList } from '../../util/pure/lists.ts';
@@ -13,11 +13,11 @@ import { formatPeer } from '../format.ts';
 import type { FindingWithoutSeverity } from './finding.ts';
 import { listReplicaAddressCauses } from './stale-addresses.ts';
 
-export function listDataServerConditions(evaluation: Evaluation): TrackedConditionKey[] {
-  const hasDataServer = evaluation.observation.asked.server?.status.replication !== undefined;
-  return hasDataServer || evaluation.history.conditions.has('had-data-server')
-    ? ['had-data-server']
-    : [];
+export function hasHadDataServer({ observation, history }: Evaluation): boolean {
+  return (
+    observation.asked.server?.status.replication !== undefined ||
+    history.flags.has('had-data-server')
+  );
 }
 
 /** A single scan cannot tell these states from a normal restart. `diagnose` has causes of its own for them. */
@@ -54,7 +54,7 @@ function findStoppedDataServer(
   { history }: Evaluation,
 ): FindingWithoutSeverity | null {
   const isOnlyVoterLeft = failover !== undefined && replication === undefined;
-  if (!isOnlyVoterLeft || !history.conditions.has('had-data-server')) return null;
+  if (!isOnlyVoterLeft || !history.flags.has('had-data-server')) return null;
   return {
     code: 'replication-broken',
     certainty: 'confirmed',

@@ -13,19 +13,24 @@ import type { Evaluation } from '../../quorum/evaluation.ts';
 import { formatSockets } from '../format.ts';
 import type { FindingWithoutSeverity } from './finding.ts';
 
-const EXPECTED: TrackedConditionKey = 'finding ztunnel-down expected';
 const BYPASSED: TrackedConditionKey = 'finding ztunnel-down bypassed';
 
 /** A real ztunnel left no queue undrained for this long, even during a network partition. */
 const STUCK_MS = 3_000;
 
 /** Remembers ambient mode until the pod works without it, because a label can take a running pod out of the mesh. */
-export function listZtunnelSymptoms(evaluation: Evaluation): TrackedConditionKey[] {
+export function isAmbientModeExpected(evaluation: Evaluation): boolean {
   const { sockets, history } = evaluation;
-  if (sockets.mesh.kind === 'istio-ambient') return [EXPECTED];
-  if (!history.conditions.has(EXPECTED)) return [];
-  if (!hasWorkingLink(evaluation)) return [EXPECTED];
-  return hasConditionLasted(history, BYPASSED, history.persistMs) ? [] : [EXPECTED, BYPASSED];
+  if (sockets.mesh.kind === 'istio-ambient') return true;
+  const hasLeft =
+    hasWorkingLink(evaluation) && hasConditionLasted(history, BYPASSED, history.persistMs);
+  return history.flags.has('ambient-mode') && !hasLeft;
+}
+
+export function listZtunnelSymptoms(evaluation: Evaluation): TrackedConditionKey[] {
+  return evaluation.sockets.mesh.kind !== 'istio-ambient' && hasWorkingLink(evaluation)
+    ? [BYPASSED]
+    : [];
 }
 
 function hasWorkingLink({ sockets }: Evaluation): boolean {
@@ -62,7 +67,7 @@ function detectMissingZtunnel(evaluation: Evaluation): FindingWithoutSeverity | 
   const { table, sockets, history } = evaluation;
   if (table.coverage.kind !== 'whole' || hasWorkingLink(evaluation)) return null;
   if (table.listeners.some(({ local }) => local.port === AMBIENT_TUNNEL_PORT)) return null;
-  const wasSeen = history.conditions.has(EXPECTED);
+  const wasSeen = history.flags.has('ambient-mode');
   // The tunnels of a ztunnel that has exited remain in TIME_WAIT for a minute.
   const closedTunnels = table.ports.get(AMBIENT_TUNNEL_PORT)?.states.time_wait ?? 0;
   if (!wasSeen && (sockets.mesh.kind !== 'none' || closedTunnels === 0)) return null;

@@ -126,7 +126,7 @@ test('members keep their configured names, and an unrelated server list is ignor
   const apply = (...hosts: string[]): Ensemble =>
     preferServerReportedMembers(ensemble, 'pod', observe([], { names, ...withVoters(...hosts) }));
   assert.deepEqual(apply('pod.zk.prod.svc', PEER), listByName('pod.zk', 'a.zk'));
-  assert.deepEqual(compareVoterLists({ ...ONE_SHOT, ensemble }, apply('pod', PEER)), {
+  assert.deepEqual(compareVoterLists({ ...ONE_SHOT, ensemble }, apply('pod', PEER), names), {
     onlyOnServer: [],
     onlyConfigured: ['b.zk'],
   });

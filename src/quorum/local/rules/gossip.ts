@@ -1,9 +1,5 @@
-import {
-  getConditionAge,
-  hasConditionLasted,
-  isOneShotScan,
-  type TrackedConditionKey,
-} from '../../conditions.ts';
+import type { Link } from '../../../model/link.ts';
+import { getConditionAge, hasConditionLasted, isOneShotScan } from '../../conditions.ts';
 import {
   getSocketsFirstSeenMs,
   isConnectionSeenInTwoScans,
@@ -30,15 +26,27 @@ const BASIS = 'member';
  */
 const LOST_PEERS_TIMEOUT_MS = 300_000;
 
-/** Lists the conditions that record whether the running server has, or has had, a working peer. */
-export function listGossipConditions({
-  settings,
-  history: { conditions },
-  peerTable,
-}: QuorumRuleInput): TrackedConditionKey[] {
-  if (settings.profile.quorum.kind !== 'gossip') return [];
-  if (countConnectedPeers(peerTable) > 0) return ['has-peer'];
-  return conditions.has('has-peer') || conditions.has('lost-peers') ? ['lost-peers'] : [];
+/** Returns true if a member of a gossip cluster has had a working peer, and has none now. */
+export function hasLostLastPeer({ settings, history, peerTable }: QuorumRuleInput): boolean {
+  return (
+    settings.profile.quorum.kind === 'gossip' &&
+    history.flags.has('had-peer') &&
+    countConnectedPeers(peerTable) === 0
+  );
+}
+
+/**
+ * Returns true if a peer is certainly missing, although there is no member list. A host that has connected
+ * since the loss may be its replacement, and without a size the ensemble may have been scaled down.
+ */
+export function isLostPeerUnreplaced(input: QuorumRuleInput): boolean {
+  if (!hasLostLastPeer(input)) return false;
+  const { history, peerTable, size } = input;
+  const { sinceMs } = getConditionAge(history, 'lost-peers');
+  const isExpected = size === null ? history.nowMs - sinceMs < LOST_PEERS_TIMEOUT_MS : size > 1;
+  const isNew = (link: Link): boolean =>
+    getSocketsFirstSeenMs(link.rows, history) >= sinceMs && isPeerConnectionUsable(link, history);
+  return isExpected && ![...peerTable.clientLinks].some(isNew);
 }
 
 /**
@@ -48,7 +56,7 @@ export function listGossipConditions({
 function hasLostAllPeers(input: QuorumRuleInput): boolean {
   const { history, members } = input;
   return (
-    listGossipConditions(input).includes('lost-peers') &&
+    hasLostLastPeer(input) &&
     history.nowMs - getConditionAge(history, 'lost-peers').sinceMs < LOST_PEERS_TIMEOUT_MS &&
     members.some((member) => !member.self && isPublished(member))
   );

@@ -60,8 +60,9 @@ export function evaluateAllToAllQuorum(
 }
 
 /**
- * A member without a vote may withhold the member list, so that the size stays unknown. It needs no majority of its
- * own, so its server's status decides as long as all of its connections work.
+ * A member without a vote may withhold the member list, so that the size stays unknown and no majority can be
+ * counted. Its server's status then decides, because such a server reports that it serves only after a quorum read.
+ * A stalled connection still outranks that status.
  */
 function isServingObserver({ observation, peerTable }: QuorumRuleInput): boolean {
   const status = getFreshServerStatus(observation)?.status;
