@@ -1,4 +1,4 @@
-import type { Endpoint, Socket, TcpInfo, TcpState } from '../model/socket.ts';
+import type { Address, Endpoint, Socket, SocketTimer, TcpInfo, TcpState } from '../model/socket.ts';
 import {
   formatAddress,
   getSocketOwner,
@@ -19,6 +19,8 @@ const SOCKET_ENTRY_BYTES = 72;
  */
 const ID_BYTES = 52;
 export const SOCKET_ID_OFFSET = 4;
+/** The active TCP timer shows whether this field counts retransmissions or unanswered probes. */
+const RETRIES_OFFSET = 3;
 const UID_OFFSET = 64;
 /**
  * The byte offset of the socket's inode number. The inode is 0 if no process holds the socket, and
@@ -29,6 +31,8 @@ const INET_DIAG_INFO = 2;
 const AF_INET = 2;
 const AF_INET6 = 10;
 
+type Mutable<Fields> = { -readonly [Key in keyof Fields]: Fields[Key] };
+
 /**
  * Creates a reusable cursor over the socket entries of a netlink response, which avoids allocating
  * an object for each socket.
@@ -38,18 +42,12 @@ export function createSocketEntryReader(integers: IntegerReader) {
   let bytes: Uint8Array = new Uint8Array(0);
   let at = 0;
   let end = 0;
-  let state: TcpState = 'close';
 
-  const row: SocketTableEntry = {
-    get state() {
-      return state;
-    },
-    get localPort() {
-      return networkU16(bytes, at + 4);
-    },
-    get remotePort() {
-      return networkU16(bytes, at + 6);
-    },
+  // The ports and the state are plain fields, because V8 does not optimize the getters of an object literal.
+  const row: Mutable<SocketTableEntry> = {
+    state: 'close',
+    localPort: 0,
+    remotePort: 0,
     remoteHash() {
       if (u8(bytes, at) === AF_INET) return u32(bytes, at + 24);
       return (u32(bytes, at + 32) % 2 ** 21) * 2 ** 32 + u32(bytes, at + 36);
@@ -58,8 +56,8 @@ export function createSocketEntryReader(integers: IntegerReader) {
       u8(bytes, at) === AF_INET &&
       networkU16(bytes, at + 8) === 0x7f00 &&
       networkU16(bytes, at + 10) === 6,
-    queues: () => readQueues(bytes, at, state, integers),
-    socket: () => readSocket({ bytes, at, end, state }, integers),
+    queues: () => readQueues(bytes, at, row.state, integers),
+    socket: () => readSocket({ bytes, at, end, state: row.state }, integers),
   };
 
   return {
@@ -77,7 +75,9 @@ export function createSocketEntryReader(integers: IntegerReader) {
       bytes = chunk;
       at = from;
       end = to;
-      state = name;
+      row.state = name;
+      row.localPort = networkU16(chunk, from + 4);
+      row.remotePort = networkU16(chunk, from + 6);
       return null;
     },
   };
@@ -98,40 +98,44 @@ interface RowPosition {
   readonly state: TcpState;
 }
 
+/** This function runs for each connection in every poll, so it avoids spreading and temporary objects. */
 function readSocket(position: RowPosition, integers: IntegerReader): Socket {
   const { bytes, at, state } = position;
-  // Treat an unknown TCP timer type as no timer instead of rejecting the socket. For example, Linux
-  // 7.3 has an additional timer that runs briefly after data arrives.
-  const timer = TCP_TIMER_BY_NUMBER[u8(bytes, at + 2)] ?? 'none';
+  const timer = readTimer(bytes, at);
   const info = findTcpInfo(position, integers);
-  const pending = u8(bytes, at + 3);
-  const probing = timer === 'keepalive' || timer === 'window-probe';
   const queues = readQueues(bytes, at, state, integers);
-  const local = readEndpoint(bytes, at, 8, 4);
-  return {
-    local,
+  const { owner, accepted } = getSocketOwner(queues);
+  const socket: Mutable<Socket> = {
+    local: readEndpoint(bytes, at, 8, 4),
     remote: readEndpoint(bytes, at, 24, 6),
     state,
     txQueueBytes: queues.tx,
     rxQueueBytes: queues.rx,
     timer,
-    // If `tcp_info` is missing, fall back to the kernel's shared retry counter (`pending`). The
-    // active TCP timer shows whether it counts retransmissions or unanswered TCP probes.
-    retransmits: info?.retransmits ?? (timer === 'retransmit' ? pending : 0),
-    unansweredProbes: info?.unansweredProbes ?? (probing ? pending : 0),
-    ...getSocketOwner(queues),
-    // Keep the TCP statistics of closed sockets too, because the kernel's notification about a
-    // closed socket contains its final byte counts.
-    ...((state === 'established' || state === 'close') && info !== null
-      ? { tcpInfo: info.tcpInfo }
-      : {}),
-    ...(state === 'listen' ? { acceptQueueLimit: integers.u32(bytes, at + 60) } : {}),
-    ...(state === 'listen' && { inode: integers.u32(bytes, at + INODE_OFFSET) }),
-    ...(state === 'listen' &&
-      local.address === '*' &&
-      u8(bytes, at) === AF_INET && { isIPv4Wildcard: true }),
-    ...(needsLookup(state) ? { kernelId: new Uint8Array(bytes.subarray(at, at + ID_BYTES)) } : {}),
+    retransmits: info?.retransmits ?? (timer === 'retransmit' ? u8(bytes, at + RETRIES_OFFSET) : 0),
+    unansweredProbes: info?.unansweredProbes ?? queues.probes,
+    owner,
+    accepted,
   };
+  // Keep the TCP statistics of closed sockets too, because the kernel's notification about a
+  // closed socket contains its final byte counts.
+  if ((state === 'established' || state === 'close') && info !== null)
+    socket.tcpInfo = info.tcpInfo;
+  if (needsLookup(state)) socket.kernelId = new Uint8Array(bytes.subarray(at, at + ID_BYTES));
+  if (state === 'listen') {
+    socket.acceptQueueLimit = integers.u32(bytes, at + 60);
+    socket.inode = integers.u32(bytes, at + INODE_OFFSET);
+    if (socket.local.address === '*' && u8(bytes, at) === AF_INET) socket.isIPv4Wildcard = true;
+  }
+  return socket;
+}
+
+/**
+ * Treats an unknown TCP timer type as no timer instead of rejecting the socket. For example, Linux
+ * 7.3 has an additional timer that runs briefly after data arrives.
+ */
+function readTimer(bytes: Uint8Array, at: number): SocketTimer {
+  return TCP_TIMER_BY_NUMBER[u8(bytes, at + 2)] ?? 'none';
 }
 
 function readQueues(
@@ -139,13 +143,15 @@ function readQueues(
   at: number,
   state: TcpState,
   { u32 }: IntegerReader,
-): SocketQueuesAndUid {
+): Required<SocketQueuesAndUid> {
+  const timer = readTimer(bytes, at);
   return {
     // Report an empty send queue for a listening socket, as /proc does. Netlink uses this field for
     // the listener's backlog limit.
     tx: state === 'listen' ? 0 : u32(bytes, at + 60),
     rx: u32(bytes, at + 56),
     uid: u32(bytes, at + INODE_OFFSET) === 0 ? -1 : u32(bytes, at + UID_OFFSET),
+    probes: timer === 'keepalive' || timer === 'window-probe' ? u8(bytes, at + RETRIES_OFFSET) : 0,
   };
 }
 
@@ -154,11 +160,23 @@ function readQueues(
  * from the start of the socket entry.
  */
 function readEndpoint(bytes: Uint8Array, at: number, address: number, port: number): Endpoint {
-  const octets = u8(bytes, at) === AF_INET ? 4 : 16;
-  return {
-    address: formatAddress([...bytes.subarray(at + address, at + address + octets)]),
-    port: networkU16(bytes, at + port),
-  };
+  const length = u8(bytes, at) === AF_INET ? 4 : 16;
+  return { address: readAddress(bytes, at + address, length), port: networkU16(bytes, at + port) };
+}
+
+/** The same few addresses recur in every poll. The cache is emptied when it has this many. */
+const MAX_CACHED_ADDRESSES = 256;
+const addressesByBytes = new Map<string, Address>();
+
+function readAddress(bytes: Uint8Array, from: number, length: number): Address {
+  const octets = bytes.subarray(from, from + length);
+  const key: string = Reflect.apply(String.fromCharCode, null, octets);
+  const cached = addressesByBytes.get(key);
+  if (cached !== undefined) return cached;
+  if (addressesByBytes.size >= MAX_CACHED_ADDRESSES) addressesByBytes.clear();
+  const address = formatAddress([...octets]);
+  addressesByBytes.set(key, address);
+  return address;
 }
 
 /**

@@ -7,6 +7,8 @@ export interface SocketQueuesAndUid {
   readonly tx: number;
   readonly rx: number;
   readonly uid: number;
+  /** The number of unanswered keepalive or window probes. Pasted listings do not provide it. */
+  readonly probes?: number;
 }
 
 /**
@@ -18,7 +20,10 @@ export interface SocketTableEntry {
   readonly state: TcpState;
   readonly localPort: number;
   readonly remotePort: number;
-  /** Hashes the remote address without allocating a string. The kernel's readers end the hash with its last four bytes. */
+  /**
+   * Hashes the remote address without allocating a string. For /proc and netlink, the low 32 bits of
+   * the hash are the last four bytes of the address.
+   */
   remoteHash(): number;
   /** Whether the local address is 127.0.0.6, from which a mesh proxy dials the application. */
   isPassthrough(): boolean;
@@ -105,6 +110,8 @@ export interface SocketTableBuilderOptions {
   /** The maximum number of member-to-member connections that one scan stores. */
   readonly rowCap: number;
   readonly rowFilter?: SocketRetentionFilter;
+  /** Recognizes the stalled connections, which the sample of clients keeps apart from the others. */
+  readonly isStalled?: (socket: Socket) => boolean;
 }
 
 export type ProcNetTcpFile = 'tcp' | 'tcp6';
