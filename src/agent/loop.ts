@@ -150,13 +150,10 @@ export function createAgent(
       ensemble: context.ensemble,
       missingMembersFile: deps.describeMissingMembersFile?.(),
     };
-    const rowFilter = {
-      ...buildSocketPriorityFilter(settings, context.names, evaluatorState),
-      clients: buildClientFilter(settings, context),
-    };
     const observation = await pollSockets({
       context,
-      rowFilter,
+      rowFilter: buildSocketPriorityFilter(settings, context.names, evaluatorState),
+      buildClientFilter: () => buildClientFilter(settings, context),
       expectsMore: rescan !== 'none',
       confirms: needsConfirmation,
       isHealthy: published.ready && published.verdict === 'healthy',

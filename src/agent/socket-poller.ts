@@ -1,12 +1,15 @@
 import { MESH_DETECTION_PORTS, MESH_REDIRECT_PORTS } from '../links/mesh.ts';
+import { detectTcpStall } from '../links/stall.ts';
 import type { ScanReason } from '../model/agent-view.ts';
 import type { NonSocketHealthInputs, Observation } from '../model/observation.ts';
 import type { Profile } from '../model/profile.ts';
 import type { KernelTcpCounters, ScanReport } from '../model/report.ts';
 import type { ScanSettings } from '../model/settings.ts';
 import {
+  type ClientFilter,
   countMalformedRows,
   type KernelKind,
+  type Socket,
   type SocketRetentionFilter,
   type SocketTable,
 } from '../model/socket.ts';
@@ -85,17 +88,20 @@ export async function scanPodSockets(
   const [nowMs, at, meter] = [clock(), deps.wallClock().toISOString(), deps.meter()];
   const { rowCap, sliceMs } = scan;
   const whole = reason !== 'tick';
-  const wanted = { files, watched: getWatchedPorts(profile), rowCap, whole };
+  const wanted = { files, watched: getWatchedPorts(profile), rowCap, whole, isStalled };
   const read = (filter: SocketRetentionFilter) =>
     sockets.read({ ...wanted, rowFilter: filter }, { sliceMs, clock, pause, meter });
   let reading: SocketSourceResult | null = null;
   let error: string | null = null;
   try {
     reading = await read(rowFilter);
-    // A peer that this read has revealed may have lost its inbound connections among the clients.
-    const informed = learnPeers(rowFilter, profile, reading.table);
-    const hasNewPeer = informed.clients?.peers.size !== rowFilter.clients?.peers.size;
-    if (whole && reading.table.hasUnstoredClients && hasNewPeer) reading = await read(informed);
+    if (whole && reading.table.hasUnstoredClients) {
+      // If this read has revealed a new peer, that peer's inbound connections may have been dropped
+      // as those of a client. A second read keeps them.
+      const updated = addPeersToFilter(rowFilter, profile, reading.table);
+      if (updated.clients?.peers.size !== rowFilter.clients?.peers.size)
+        reading = await read(updated);
+    }
     error = validateTable(reading.table);
   } catch (cause) {
     error = getErrorMessage(cause);
@@ -120,7 +126,11 @@ export async function scanPodSockets(
   return { observation, moved: reading?.moved ?? false };
 }
 
-function learnPeers(
+function isStalled(socket: Socket): boolean {
+  return detectTcpStall(socket) === 'retransmission';
+}
+
+function addPeersToFilter(
   filter: SocketRetentionFilter,
   profile: Profile,
   table: SocketTable | null,
@@ -198,6 +208,8 @@ export interface SocketPollerDependencies extends ObserveDependencies {
 interface PollRequest {
   readonly context: NonSocketHealthInputs;
   readonly rowFilter: SocketRetentionFilter;
+  /** Only a read of the whole socket table calls this function, because other polls find no clients. */
+  readonly buildClientFilter: () => ClientFilter | undefined;
   /**
    * True if the last health evaluation requested another scan, to see whether a suspected problem
    * persists or clears.
@@ -287,7 +299,13 @@ export function createSocketPoller(
       last = { atMs: clock(), fingerprint, moved: false };
       if (deps.isLiveProc) files = listNonEmptySocketTables(procRoot);
     }
-    const rowFilter = learnPeers(before.rowFilter, profile, table);
+    const rowFilter = wasFullScan
+      ? addPeersToFilter(
+          { ...before.rowFilter, clients: before.buildClientFilter() },
+          profile,
+          table,
+        )
+      : before.rowFilter;
     const request = { profile, scan, reason, counters, files, ...before, rowFilter };
     const { observation, moved } = await scanPodSockets(deps, request);
     table = observation.table;

@@ -65,10 +65,7 @@ export interface SocketTableContext {
   readonly peerPorts: ReadonlySet<number>;
   /** The pod's own addresses. */
   readonly own: ReadonlySet<Address>;
-  /**
-   * Returns true if the address belongs to this pod. Loopback addresses belong to it too, unless
-   * the pod's own address is a loopback address, as when several members run on one host.
-   */
+  /** Returns true if the address belongs to this pod, which usually includes the loopback addresses. */
   readonly isOwn: (address: Address) => boolean;
   /** The IP addresses of all cluster members, or null if no member list is configured. */
   readonly memberAddresses: ReadonlySet<Address> | null;

@@ -8,6 +8,7 @@ import {
 } from '../model/profile.ts';
 import {
   type Address,
+  createOwnAddressTest,
   formatFourTuple,
   formatReversedFourTuple,
   includesAllListenersOnPort,
@@ -57,9 +58,7 @@ export function extractServerSockets(
   const watchedPorts = new Set(profile.ports.flatMap((spec) => spec.ports));
   const podAddresses = options.podAddresses ?? guessPodAddresses(table, watchedPorts);
   const own = new Set(podAddresses);
-  const podIsLoopback = podAddresses.some(isLoopback);
-  const isOwn = (address: Address): boolean =>
-    own.has(address) || (isLoopback(address) && !podIsLoopback);
+  const isOwn = createOwnAddressTest(podAddresses);
   const plain = { table, profile, watchedPorts, peerPorts: new Set(listPeerPorts(profile)) };
   const unmeshed = { ...plain, own, isOwn, memberAddresses };
   const mesh = detectMesh(unmeshed, options);

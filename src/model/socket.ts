@@ -201,27 +201,32 @@ export interface SocketRetentionFilter {
   readonly uids: ReadonlySet<number>;
   /** Matches the addresses of members and of the mesh proxy. Null if the members' addresses are unknown. */
   readonly isMember: ((address: Address) => boolean) | null;
-  /** Without it, every client on a port of the members or of the proxy is stored. */
+  /** If this filter is absent, a scan stores every client on the members' ports and on the proxy's ports. */
   readonly clients?: ClientFilter | undefined;
 }
 
-/** Tells the connections of possible clients from those of the peers. */
+/** What a scan needs to separate the connections of known peers from those of possible clients. */
 export interface ClientFilter {
   /** The ports that both members and clients use. */
   readonly sharedPorts: ReadonlySet<number>;
-  /** The ports on which a mesh proxy accepts both. */
+  /** The ports on which a mesh proxy accepts the connections of both members and clients. */
   readonly proxyPorts: ReadonlySet<number>;
-  /** The addresses that are listed as members, or that the sockets have shown to be no clients. */
+  /** The addresses of the listed members, and of the hosts whose connections show that they are peers. */
   readonly peers: ReadonlySet<Address>;
   readonly podAddresses: readonly Address[];
   /** The number of members, or 0 if it is unknown. */
   readonly size: number;
 }
 
-/** Returns true if the address is in this pod. Members that share a host have loopback addresses of their own. */
-export function isLocalSource(address: Address, podAddresses: readonly Address[]): boolean {
-  if (podAddresses.includes(address) || isMeshProxySourceAddress(address)) return true;
-  return isLoopback(address) && !podAddresses.some(isLoopback);
+/**
+ * Returns a test for whether an address belongs to this pod. Loopback addresses belong to it too, unless
+ * the pod's own address is a loopback address, as when several members run on one host.
+ */
+export function createOwnAddressTest(
+  podAddresses: readonly Address[],
+): (address: Address) => boolean {
+  const ownsLoopback = !podAddresses.some(isLoopback);
+  return (address) => podAddresses.includes(address) || (ownsLoopback && isLoopback(address));
 }
 
 export const KEEP_ALL_SOCKETS: SocketRetentionFilter = { uids: new Set(), isMember: null };

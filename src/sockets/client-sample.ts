@@ -1,78 +1,108 @@
 /**
- * Keeps a small sample of the clients that share a port with the members, or that arrive through a mesh proxy.
- * The other clients are only counted, so that they cost no memory and cannot displace a member.
+ * Keeps a small sample of the clients that share a port with the members, or that arrive through a mesh
+ * proxy. The other clients are only counted, so they cost no memory and cannot displace a member.
  *
- * Dropping them does not change the verdict. A peer votes only if it is listed, dialed or connected to a port
- * that no client uses, and such peers are always kept. An unidentified host can at most make the result unknown,
- * and the sample has enough of them for that.
+ * The sockets of known peers are always kept. Any other host may be a peer that has not been identified
+ * yet, so the sample has room for more hosts than the ensemble has members. The evaluation never counts
+ * more peers than there are members, so further hosts in the same state cannot change the verdict.
+ *
+ * Behind a mesh proxy and without a member list, a follower's connection to the proxy looks like a
+ * client's. It may therefore be dropped while it works. Stalled connections have a sample of their own,
+ * so that working clients cannot hide a follower's stall.
  */
+import { isIP, isIPv4 } from 'node:net';
 import ipaddr from 'ipaddr.js';
-import { type Address, type ClientFilter, type Endpoint, isLocalSource } from '../model/socket.ts';
+import {
+  type Address,
+  type ClientFilter,
+  createOwnAddressTest,
+  type Endpoint,
+  isMeshProxySourceAddress,
+  type Socket,
+} from '../model/socket.ts';
 import type { SocketTableEntry } from './table.ts';
 
-/** The number of sampled clients, beyond one for each member. */
-const SPARE_CLIENTS = 8;
+/** A sample has room for one host for each member, and for this many more. */
+const SPARE_HOSTS = 8;
 /** This leaves room for all connections of a peer that has not been identified yet. */
-const MAX_ROWS_PER_CLIENT = 16;
+const MAX_ROWS_PER_HOST = 16;
+/** A proxy connects from one of these addresses, or from the pod's own, if it hides the client's address. */
+const PROXY_SOURCE_ADDRESSES = ['127.0.0.1', '127.0.0.6', '::1', '::6'];
 
-export function createClientSample(filter: ClientFilter) {
+/** Without `isStalled`, stalled connections get no sample of their own. */
+export function createClientSample(filter: ClientFilter, isStalled?: (socket: Socket) => boolean) {
   const { sharedPorts, proxyPorts, peers, podAddresses, size } = filter;
-  const knownEndings = new Set([...peers, ...podAddresses, ...LOCAL_SOURCES].flatMap(listEndings));
+  const capacity = size + SPARE_HOSTS;
+  const isOwn = createOwnAddressTest(podAddresses);
+  const isLocal = (address: Address): boolean =>
+    isOwn(address) || isMeshProxySourceAddress(address);
+  const hosts = createHostSample(capacity);
+  const stalledHosts = createHostSample(capacity);
+  /** Once the sample is full, a row is parsed only if its remote address ends like one of these. */
+  const keptSuffixes = new Set(
+    [...peers, ...podAddresses, ...PROXY_SOURCE_ADDRESSES].flatMap(listSuffixes),
+  );
+  /** The hashes of the remote addresses that have turned out to be in this pod. */
   const localHashes = new Set<number>();
-  /** The number of stored sockets by the client's address. */
-  const remoteClients = new Map<Address, number>();
-  /** A proxy can hide the clients' addresses. Both ends of such a connection are then found by its source port. */
+  /** Both ends of a connection within the pod are in the table. Its source port selects them together. */
   const sourcePorts = new Set<number>();
-  const capacity = size + SPARE_CLIENTS;
   let hasDropped = false;
 
   function admitSource({ address, port }: Endpoint): boolean {
-    if (isLocalSource(address, podAddresses)) return admitLocal(port);
-    return peers.has(address) || admitRemote(address);
-  }
-
-  function admitRemote(address: Address): boolean {
-    const rows = remoteClients.get(address);
-    if (rows === undefined ? remoteClients.size >= capacity : rows >= MAX_ROWS_PER_CLIENT)
-      return false;
-    if (rows === undefined) for (const ending of listEndings(address)) knownEndings.add(ending);
-    remoteClients.set(address, (rows ?? 0) + 1);
+    if (isLocal(address)) return admitSourcePort(port);
+    if (peers.has(address)) return true;
+    if (!hosts.admit(address)) return false;
+    for (const suffix of listSuffixes(address)) keptSuffixes.add(suffix);
     return true;
   }
 
-  function admitLocal(port: number): boolean {
-    // Each member can have several of the hidden connections.
+  function admitSourcePort(port: number): boolean {
+    // The limit is doubled, because a member can have two connections through the proxy.
     if (sourcePorts.size < 2 * capacity) sourcePorts.add(port);
     return sourcePorts.has(port);
   }
 
-  /** Decides on the accepting end. It parses no address while thousands of further clients pass. */
+  /** Decides on a socket that the server or the proxy has accepted. The caller reports malformed rows. */
   function admitInbound(row: SocketTableEntry): boolean {
     const hash = row.remoteHash();
-    if (localHashes.has(hash)) return admitLocal(row.remotePort);
-    if (remoteClients.size >= capacity && !knownEndings.has(hash >>> 0)) return false;
+    if (localHashes.has(hash)) return admitSourcePort(row.remotePort);
+    if (hosts.isFull() && !keptSuffixes.has(hash | 0)) return false;
     const socket = row.socket();
     if (typeof socket === 'string') return true;
-    if (isLocalSource(socket.remote.address, podAddresses)) localHashes.add(hash);
+    if (isLocal(socket.remote.address)) localHashes.add(hash);
     return admitSource(socket.remote);
   }
 
-  /** Decides on the dialing end, which is the proxy's side of a client's connection if it leads to this pod. */
-  function admitOutbound(row: SocketTableEntry): boolean {
-    if (row.isPassthrough()) return admitLocal(row.localPort);
+  function admitStalled(row: SocketTableEntry): boolean {
+    if (isStalled === undefined || stalledHosts.isFull()) return false;
+    const queues = row.queues();
+    if (typeof queues !== 'string' && queues.tx === 0 && !queues.probes) return false;
     const socket = row.socket();
     if (typeof socket === 'string') return true;
-    return !isLocalSource(socket.remote.address, podAddresses) || admitSource(socket.local);
+    return isStalled(socket) && stalledHosts.admit(socket.remote.address);
+  }
+
+  /**
+   * Decides on a socket that has dialed a shared port. It is the server's connection to a peer if it
+   * leaves the pod. Otherwise a proxy has opened it for a client or for a peer.
+   */
+  function admitOutbound(row: SocketTableEntry): boolean {
+    if (row.isPassthrough()) return admitSourcePort(row.localPort);
+    const socket = row.socket();
+    if (typeof socket === 'string') return true;
+    return !isLocal(socket.remote.address) || admitSource(socket.local);
+  }
+
+  function isKept(row: SocketTableEntry): boolean {
+    if (proxyPorts.has(row.localPort)) return admitInbound(row) || admitStalled(row);
+    if (sharedPorts.has(row.localPort)) return admitInbound(row);
+    return !sharedPorts.has(row.remotePort) || admitOutbound(row);
   }
 
   return {
-    /** Returns false if the socket belongs to a client beyond the sample. */
+    /** Returns false if the socket is to be counted but not stored. */
     admit(row: SocketTableEntry): boolean {
-      const { localPort, remotePort } = row;
-      const isAdmitted =
-        sharedPorts.has(localPort) || proxyPorts.has(localPort)
-          ? admitInbound(row)
-          : !sharedPorts.has(remotePort) || admitOutbound(row);
+      const isAdmitted = isKept(row);
       hasDropped ||= !isAdmitted;
       return isAdmitted;
     },
@@ -80,11 +110,31 @@ export function createClientSample(filter: ClientFilter) {
   };
 }
 
-const LOCAL_SOURCES = ['127.0.0.1', '127.0.0.6', '::1', '::6'];
+/** Admits the sockets of the first `capacity` hosts. */
+function createHostSample(capacity: number) {
+  const rowCounts = new Map<Address, number>();
+  const isFull = (): boolean => rowCounts.size >= capacity;
+  return {
+    isFull,
+    admit(address: Address): boolean {
+      const rows = rowCounts.get(address) ?? 0;
+      if (rows === 0 ? isFull() : rows >= MAX_ROWS_PER_HOST) return false;
+      rowCounts.set(address, rows + 1);
+      return true;
+    },
+  };
+}
 
-/** Returns the last four bytes of the address in both byte orders, of which `remoteHash` ends with one. */
-function listEndings(address: Address): number[] {
-  if (!ipaddr.isValid(address)) return [];
-  const bytes = Buffer.from(ipaddr.parse(address).toByteArray().slice(-4));
-  return [bytes.readUInt32LE(), bytes.readUInt32BE()];
+/**
+ * Returns the last four bytes of an address as an integer, which equals the low 32 bits of its
+ * `remoteHash`. The hash depends on the machine's byte order, so the list has both orders.
+ */
+function listSuffixes(address: Address): number[] {
+  if (isIP(address) === 0) return [];
+  // Splitting the text is much cheaper than `ipaddr.parse`, which tries IPv6 first.
+  const octets = isIPv4(address)
+    ? address.split('.').map(Number)
+    : ipaddr.parse(address).toByteArray();
+  const bytes = Buffer.from(octets.slice(-4));
+  return [bytes.readInt32LE(), bytes.readInt32BE()];
 }

@@ -38,10 +38,15 @@ const MAX_PENDING_CONNECTS = 32;
 export function createSocketTableBuilder(options: SocketTableBuilderOptions) {
   const { watched, rowCap, rowFilter = KEEP_ALL_SOCKETS } = options;
   const kindOfPort = classifyPorts(watched);
-  const ports = createPortCounter([...watched.counted, ...watched.peer, ...watched.capture]);
+  const ports = createPortCounter(
+    [...watched.counted, ...watched.peer, ...watched.capture],
+    kindOfPort,
+  );
   const listeners = createListeningSocketStore(rowCap, watched);
   const connections = createConnectionStore(rowCap, rowFilter);
-  const clients = rowFilter.clients && createClientSample(rowFilter.clients);
+  // If the addresses of all members are known, another host's stall is that of a client.
+  const isStalled = rowFilter.isMember === null ? options.isStalled : undefined;
+  const clients = rowFilter.clients && createClientSample(rowFilter.clients, isStalled);
   const timeWaits = createSample(MAX_TIME_WAIT_ROWS);
   const attempts = createSample(MAX_PENDING_CONNECTS);
   const malformed: Record<string, number> = {};
@@ -146,30 +151,24 @@ interface MutablePortCounts {
  * Creates the per-port socket counters, which also include the sockets that the scan does not store
  * individually.
  */
-function createPortCounter(ports: readonly number[]) {
+function createPortCounter(ports: readonly number[], kindOfPort: Uint8Array) {
   const counting = new Map(ports.map((port) => [port, createPortCounts()] as const));
-
+  // One port of each socket is ephemeral, and the array rules that port out faster than the map does.
+  const find = (port: number) => (kindOfPort[port] === 0 ? undefined : counting.get(port));
   const countClient = createPerClientConnectionCounter();
-
-  function countOn(port: number, state: TcpState): void {
-    const one = counting.get(port);
-    if (one !== undefined) one.states[state] += 1;
-  }
-
-  function countPassthrough(row: SocketTableEntry): void {
-    const passthrough = counting.get(row.remotePort)?.passthrough;
-    if (passthrough === undefined || !row.isPassthrough()) return;
-    if (row.state === 'time_wait') passthrough.timeWait += 1;
-    else passthrough.open += 1;
-  }
 
   return {
     /** Increments the count of the socket's TCP state for both its local and its remote port. */
     count(row: SocketTableEntry): void {
       const { localPort, remotePort, state } = row;
-      countOn(localPort, state);
-      if (remotePort !== localPort && state !== 'listen') countOn(remotePort, state);
-      if (state !== 'close') countPassthrough(row);
+      const local = find(localPort);
+      if (local !== undefined) local.states[state] += 1;
+      const remote = find(remotePort);
+      if (remote === undefined) return;
+      if (remote !== local && state !== 'listen') remote.states[state] += 1;
+      if (state === 'close' || !row.isPassthrough()) return;
+      if (state === 'time_wait') remote.passthrough.timeWait += 1;
+      else remote.passthrough.open += 1;
     },
     /**
      * Adds an inbound socket to the port's totals of queued bytes and of connections per uid and

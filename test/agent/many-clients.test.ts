@@ -121,12 +121,6 @@ for (const { title, profile, listeners, client, peer } of SERVERS)
           return scan([...listeners, ...clients.flat(), ...peers.flatMap(peer)], settings);
         };
         const [few, many] = [await scanWith(5), await scanWith(5_000)];
-        const summarize = ({ report }: typeof few) => [
-          report.verdict,
-          report.inQuorum,
-          report.quorum.votes,
-          report.findings.map(({ code }) => code),
-        ];
         assert.deepEqual(summarize(many), summarize(few));
         if (peers.length === 2) assert.equal(many.report.verdict, 'healthy');
         assert.equal(many.table.coverage.kind, 'whole');
@@ -146,3 +140,47 @@ test("a Sentinel's report lists both connections of each member, and no client",
   const { report } = await scan(rows, settings);
   assert.deepEqual(report.links.map(({ peer }) => peer).sort(), [...PEERS, ...PEERS].sort());
 });
+
+for (const [known, ensemble] of [
+  ['its members', listByAddress(POD, ...PEERS)],
+  ['only its size', createSizedEnsemble(3)],
+] as const)
+  test(`a leader in a mesh with ${known} finds a stalled follower among 5,000 clients`, async () => {
+    const [, , leader] = SERVERS;
+    assert.ok(leader);
+    const settings = { ...ONE_SHOT, profile: zookeeper, ensemble };
+    const peers = PEERS.flatMap(leader.peer).map((socket) =>
+      socket.remote.address === PEERS[0] ? stall(socket) : socket,
+    );
+    const scanWith = (count: number) => {
+      const clients = Array.from({ length: count }, (_, index) =>
+        leader.client(getClientAddress(index), 10_000 + index),
+      );
+      return scan([...leader.listeners, ...clients.flat(), ...peers], settings);
+    };
+    const [few, many] = [await scanWith(5), await scanWith(5_000)];
+    assert.deepEqual(summarize(many), summarize(few));
+    const finding = many.report.findings.find(({ code }) => code === 'stalled-link');
+    assert.ok(finding?.evidence.some((line) => line.includes(PEERS[0])));
+  });
+
+test('thousands of stalled clients neither fill nor truncate the table', async () => {
+  const [, , leader] = SERVERS;
+  assert.ok(leader);
+  const clients = Array.from({ length: 5_000 }, (_, index) =>
+    stall(row(`${POD}:15006`, `${getClientAddress(index)}:10000`, PROXY)),
+  );
+  const settings = { ...ONE_SHOT, profile: zookeeper, ensemble: createSizedEnsemble(3) };
+  const { table } = await scan([...leader.listeners, ...clients], settings);
+  assert.equal(table.coverage.kind, 'whole');
+  assert.ok(table.connections.length < 30, `${table.connections.length} rows`);
+});
+
+function stall(socket: Socket): Socket {
+  return { ...socket, timer: 'retransmit', retransmits: 3, txQueueBytes: 20 };
+}
+
+function summarize({ report }: Awaited<ReturnType<typeof scan>>) {
+  const { verdict, inQuorum, quorum, findings } = report;
+  return [verdict, inQuorum, quorum.votes, findings.map(({ code }) => code)];
+}
