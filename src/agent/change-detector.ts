@@ -8,6 +8,7 @@ import {
   type SocketRetentionFilter,
   usesPort,
 } from '../model/socket.ts';
+import { createSampledClientTest } from '../sockets/client-sample.ts';
 
 /**
  * After the pod's sockets or a status response change, the member's health is re-evaluated on every
@@ -23,6 +24,8 @@ const EVALUATE_AFTER_CHANGE_MS = 15_000;
  */
 const MIN_SILENCE_MS = 500;
 const TIMEOUT_FACTOR = 2;
+/** A silence of this many heartbeat intervals is more than jitter. */
+const OVERDUE_HEARTBEATS = 2;
 
 /**
  * With this many connections, one evaluation takes about a tenth of a second. Unchanged input is then
@@ -50,6 +53,14 @@ export function createHealthInputChangeDetector(profile: Profile): HealthInputCh
     const ageMs = tcpInfo?.lastHeardMs ?? 0;
     return ageMs >= fromMs && ageMs < untilMs;
   };
+  const isOverdue = (socket: Socket): boolean =>
+    profile.ports.some(
+      ({ heartbeat, ports }) =>
+        heartbeat !== null &&
+        usesPort(socket, ports) &&
+        isSilent(socket) &&
+        (socket.tcpInfo?.lastHeardMs ?? 0) >= OVERDUE_HEARTBEATS * heartbeat.everyMs,
+    );
   let previous: readonly unknown[] = [];
   let previousEnvoy: EnvoyResponse | undefined;
   let changedMs = 0;
@@ -60,11 +71,15 @@ export function createHealthInputChangeDetector(profile: Profile): HealthInputCh
 
   function hasChanged(
     { table, asked, nowMs }: Observation,
-    { isMember }: SocketRetentionFilter,
+    filter: SocketRetentionFilter,
   ): boolean {
+    const isClient = createSampledClientTest(filter, table);
     // A mesh proxy accepts the connections of clients on the same port as those of the members.
     const connections = (table?.connections ?? []).filter(
-      (socket) => usesPort(socket, peerPorts) || (isMember?.(socket.remote.address) ?? true),
+      (socket) =>
+        (usesPort(socket, peerPorts) || (filter.isMember?.(socket.remote.address) ?? true)) &&
+        // The sample can include an unidentified peer, whose retransmissions must be noticed.
+        (!isClient(socket) || socket.retransmits + socket.unansweredProbes > 0),
     );
     const sockets = [...(table?.listeners ?? []), ...connections];
     const current = [...sockets.map(fingerprintSocket), ...listQueryStates(asked)];
@@ -73,7 +88,9 @@ export function createHealthInputChangeDetector(profile: Profile): HealthInputCh
       current.every((value, at) => value === previous[at]) &&
       // Each poll of Envoy returns a new object, although the configuration rarely changes.
       isDeepStrictEqual(asked.envoy?.answer, previousEnvoy);
-    if (!isSame) changedMs = nowMs;
+    // A silent peer's socket at a mesh proxy may be among the unstored clients. Only a full scan finds it.
+    const mayHideStall = table?.hasUnstoredClients === true && connections.some(isOverdue);
+    if (!isSame || mayHideStall) changedMs = nowMs;
     previous = current;
     previousEnvoy = asked.envoy?.answer;
     const isLarge = (table?.connections.length ?? 0) >= MANY_CONNECTIONS;

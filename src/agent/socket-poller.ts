@@ -98,9 +98,9 @@ export async function scanPodSockets(
     if (whole && reading.table.hasUnstoredClients) {
       // If this read has revealed a new peer, that peer's inbound connections may have been dropped
       // as those of a client. A second read keeps them.
-      const updated = addPeersToFilter(rowFilter, profile, reading.table);
-      if (updated.clients?.peers.size !== rowFilter.clients?.peers.size)
-        reading = await read(updated);
+      const clients = addPeersOfTable(rowFilter.clients, profile, reading.table);
+      if (clients?.peers.size !== rowFilter.clients?.peers.size)
+        reading = await read({ ...rowFilter, clients });
     }
     error = validateTable(reading.table);
   } catch (cause) {
@@ -130,13 +130,12 @@ function isStalled(socket: Socket): boolean {
   return detectTcpStall(socket) === 'retransmission';
 }
 
-function addPeersToFilter(
-  filter: SocketRetentionFilter,
+function addPeersOfTable(
+  clients: ClientFilter | undefined,
   profile: Profile,
   table: SocketTable | null,
-): SocketRetentionFilter {
-  const { clients } = filter;
-  return clients ? { ...filter, clients: addConnectedPeers(clients, profile, table) } : filter;
+): ClientFilter | undefined {
+  return clients && addConnectedPeers(clients, profile, table);
 }
 
 export function summarizeSocketScan(table: SocketTable): ScanReport {
@@ -228,6 +227,13 @@ interface PollRequest {
 const MANY_CONNECTIONS_REFRESH_MS = 2_500;
 
 /**
+ * The cap on the time between full scans is longer by this factor while a healthy member's TCP counters
+ * stand still. No connection has then been opened, closed or retransmitted, so a scan that exceeds the
+ * CPU budget would find the same sockets.
+ */
+const QUIET_CAP_FACTOR = 4;
+
+/**
  * Creates a function that polls the pod's sockets and returns `null` if nothing relevant has
  * changed. The function reads the whole socket table periodically and whenever the kernel's TCP
  * counters change, within a CPU budget. Other polls update only the known connections, if netlink
@@ -252,6 +258,7 @@ export function createSocketPoller(
   let counters = readKernelTcpCounters(procRoot);
   let costsMs: readonly number[] = [0];
   let table: SocketTable | null = null;
+  let clients: ClientFilter | undefined;
   let wasFullScan = true;
   let evaluatedMs = 0;
   let nextRefreshMs = 0;
@@ -278,8 +285,14 @@ export function createSocketPoller(
     const hasRecovered =
       server?.status.state === 'serving' && server.consecutive === 1 && server.atMs > last.atMs;
     const limits = hasRecovered ? { ...scan, minIntervalMs: 0 } : scan;
-    const intervalMs = computeScanIntervalMs(isChanged, costsMs, limits);
-    const isDue = hasIntervalPassed(clock() - last.atMs, intervalMs);
+    const elapsedMs = clock() - last.atMs;
+    const isDueUnderCap = (factor: number): boolean => {
+      const intervalMs = computeScanIntervalMs(isChanged, costsMs, limits);
+      return hasIntervalPassed(elapsedMs, Math.min(intervalMs, factor * scan.intervalCapMs));
+    };
+    const isDue =
+      isDueUnderCap(QUIET_CAP_FACTOR) ||
+      (isDueUnderCap(1) && (isChanged || !isSteady || haveCountersChanged()));
     // Confirm a full scan with another full scan. A partial scan reads only known connections, so
     // it cannot find a missed socket.
     if (confirms && (isDue || wasFullScan || !sockets.canRefresh())) return 'confirm';
@@ -299,16 +312,12 @@ export function createSocketPoller(
       last = { atMs: clock(), fingerprint, moved: false };
       if (deps.isLiveProc) files = listNonEmptySocketTables(procRoot);
     }
-    const rowFilter = wasFullScan
-      ? addPeersToFilter(
-          { ...before.rowFilter, clients: before.buildClientFilter() },
-          profile,
-          table,
-        )
-      : before.rowFilter;
+    if (wasFullScan) clients = addPeersOfTable(before.buildClientFilter(), profile, table);
+    const rowFilter = { ...before.rowFilter, clients };
     const request = { profile, scan, reason, counters, files, ...before, rowFilter };
     const { observation, moved } = await scanPodSockets(deps, request);
     table = observation.table;
+    if (wasFullScan) clients = addPeersOfTable(clients, profile, table);
     last.moved ||= moved;
     const isLarge = (observation.table?.connections.length ?? 0) >= MANY_CONNECTIONS;
     nextRefreshMs = isLarge ? observation.nowMs + MANY_CONNECTIONS_REFRESH_MS : 0;
@@ -319,7 +328,8 @@ export function createSocketPoller(
       if (reason !== 'start') costsMs = [...costsMs, observation.scan.cpuMs].slice(-2);
     }
     const isStale = observation.nowMs - evaluatedMs >= scan.maxIntervalMs;
-    if (!detector.hasChanged(observation, before.rowFilter) && !isUrgent && !isStale) return null;
+    if (!detector.hasChanged(observation, { ...rowFilter, clients }) && !isUrgent && !isStale)
+      return null;
     evaluatedMs = observation.nowMs;
     return wasFullScan
       ? observation
@@ -339,7 +349,7 @@ function computeScanIntervalMs(
 ): number {
   const minMs = isChanged ? scan.minIntervalMs : scan.maxIntervalMs;
   const share = isChanged ? scan.busyShare : scan.idleShare;
-  return Math.min(scan.intervalCapMs, Math.max(minMs, Math.min(...costsMs) / share));
+  return Math.max(minMs, Math.min(...costsMs) / share);
 }
 
 /**

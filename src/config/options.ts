@@ -343,7 +343,7 @@ export const SOCKET_SCAN_OPTIONS = {
   // two scans fit into that time.
   intervalCapMs: defineServeOption('scan-interval-cap', INTERVAL, {
     default: '15s',
-    help: 'The maximum time between socket scans, even if scanning then exceeds its CPU budget. A report is marked as stale after twice this time.',
+    help: 'The maximum time between socket scans, even if scanning then exceeds its CPU budget. It is four times as long for a healthy member whose connections do not change at all. A report is marked as stale after twice this time.',
   }),
   confirmDelayMs: defineServeOption('scan-confirm-delay', INTERVAL, {
     default: '200ms',

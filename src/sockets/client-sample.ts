@@ -19,6 +19,8 @@ import {
   type Endpoint,
   isMeshProxySourceAddress,
   type Socket,
+  type SocketRetentionFilter,
+  type SocketTable,
 } from '../model/socket.ts';
 import type { SocketTableEntry } from './table.ts';
 
@@ -33,9 +35,7 @@ const PROXY_SOURCE_ADDRESSES = ['127.0.0.1', '127.0.0.6', '::1', '::6'];
 export function createClientSample(filter: ClientFilter, isStalled?: (socket: Socket) => boolean) {
   const { sharedPorts, proxyPorts, peers, podAddresses, size } = filter;
   const capacity = size + SPARE_HOSTS;
-  const isOwn = createOwnAddressTest(podAddresses);
-  const isLocal = (address: Address): boolean =>
-    isOwn(address) || isMeshProxySourceAddress(address);
+  const isLocal = createLocalSourceTest(podAddresses);
   const hosts = createHostSample(capacity);
   const stalledHosts = createHostSample(capacity);
   /** Once the sample is full, a row is parsed only if its remote address ends like one of these. */
@@ -108,6 +108,28 @@ export function createClientSample(filter: ClientFilter, isStalled?: (socket: So
     },
     hasDropped: () => hasDropped,
   };
+}
+
+/**
+ * Returns a test for the stored sockets that belong to the sample of clients. A scan that has stored
+ * every client has no such sample.
+ */
+export function createSampledClientTest(
+  { clients }: SocketRetentionFilter,
+  table: SocketTable | null,
+): (socket: Socket) => boolean {
+  if (clients === undefined || !table?.hasUnstoredClients) return () => false;
+  const { sharedPorts, proxyPorts, peers, podAddresses } = clients;
+  const isLocal = createLocalSourceTest(podAddresses);
+  return ({ local, remote }) =>
+    sharedPorts.has(local.port) || proxyPorts.has(local.port)
+      ? !peers.has(remote.address)
+      : sharedPorts.has(remote.port) && isLocal(remote.address) && !peers.has(local.address);
+}
+
+function createLocalSourceTest(podAddresses: readonly Address[]): (address: Address) => boolean {
+  const isOwn = createOwnAddressTest(podAddresses);
+  return (address) => isOwn(address) || isMeshProxySourceAddress(address);
 }
 
 /** Admits the sockets of the first `capacity` hosts. */

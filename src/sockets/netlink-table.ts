@@ -1,11 +1,13 @@
 import { endianness } from 'node:os';
 import {
   formatFourTuple,
+  KEEP_ALL_SOCKETS,
   type ShortLivedConnection,
   type Socket,
   type SocketTable,
   usesPort,
 } from '../model/socket.ts';
+import { createSampledClientTest } from './client-sample.ts';
 import { createListeningSocketStore } from './listener-store.ts';
 import type { NetlinkSocket } from './netlink.ts';
 import {
@@ -139,7 +141,7 @@ async function readFullTable(
  */
 async function refreshKnownSockets(
   client: NetlinkClient,
-  { files, watched, rowCap }: SocketTableReadRequest,
+  { files, watched, rowCap, rowFilter = KEEP_ALL_SOCKETS }: SocketTableReadRequest,
   before: SocketTable,
   slices: TimeSlicer,
   nowMs: number,
@@ -152,9 +154,10 @@ async function refreshKnownSockets(
     await client.dump({ ...LISTENERS, family: ADDRESS_FAMILIES[file] }, sink, slices);
   }
   const now = await lookUpAll(client, before.connections, slices);
-  const changed = before.connections.some(
+  const changed = before.connections.filter(
     (socket, at) => now[at]?.state !== socket.state && usesPort(socket, watched.peer),
   );
+  const isClient = createSampledClientTest(rowFilter, before);
   return {
     table: {
       ...before,
@@ -167,7 +170,7 @@ async function refreshKnownSockets(
         nowMs,
       ),
     },
-    moved: changed || destroyed.between().length > 0,
+    moved: !changed.every(isClient) || !destroyed.between().every(isClient),
   };
 }
 

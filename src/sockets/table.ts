@@ -87,7 +87,7 @@ export interface SocketSourceResult extends SocketTableReadResult {
   /**
    * True if a partial scan noticed that a connection on a member-to-member port has closed or changed
    * state, so the whole socket table should be read again. A connection through a mesh proxy always
-   * has one socket on such a port.
+   * has one socket on such a port. The connections of a busy server's clients are ignored.
    */
   readonly moved: boolean;
 }

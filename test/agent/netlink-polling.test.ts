@@ -1,9 +1,21 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
+import type { EvaluationSettings } from '../../src/model/settings.ts';
 import type { Socket } from '../../src/model/socket.ts';
+import { hazelcast } from '../../src/profiles/hazelcast.ts';
 import { openNetlinkSource } from '../../src/sockets/source.ts';
-import { member, PEERS, POD, row, unanswered } from '../links/rows.ts';
+import {
+  istioSidecar,
+  listens,
+  member,
+  PEERS,
+  POD,
+  PROXY,
+  row,
+  unanswered,
+} from '../links/rows.ts';
 import { TCP_INFO } from '../links/tcp-info.ts';
+import { createSizedEnsemble } from '../quorum/scans.ts';
 import { fakeNetlink, respondWithSockets } from '../sockets/fake-kernel.ts';
 import { type AgentHarness, createAgentHarness } from './harness.ts';
 import { createFakeProcDirectory } from './pod.ts';
@@ -19,13 +31,17 @@ const LEARNER = [...LISTENERS, TO_LEADER, ...ELECTION];
  * Creates an agent that reads sockets from a fake netlink source. A test can replace the sockets
  * with or without changing the kernel's TCP counters.
  */
-async function createNetlinkHarness(t: TestContext, rows: readonly Socket[] = LEARNER) {
+async function createNetlinkHarness(
+  t: TestContext,
+  rows: readonly Socket[] = LEARNER,
+  judge: Partial<EvaluationSettings> = {},
+) {
   let respond = respondWithSockets(rows);
   const { netlink } = fakeNetlink((request, writing) => respond(request, writing));
   const sockets = await openNetlinkSource(async () => ({ kind: 'open', netlink }));
   const pod = createFakeProcDirectory(t, rows);
   return {
-    harness: createAgentHarness(pod, { sockets }),
+    harness: createAgentHarness(pod, { sockets, judge }),
     setSockets(next: readonly Socket[]): void {
       respond = respondWithSockets(next);
     },
@@ -212,6 +228,80 @@ test('full scans stay within their CPU budget under connection churn', async (t)
   const scans = harness.scans.slice(before);
   assert.ok(scans.length * 100 <= 0.03 * 100_000, scans.join());
 });
+
+test('expensive scans exceed their budget only while the TCP counters change', async (t) => {
+  const pod = await createNetlinkHarness(t);
+  const { harness } = pod;
+  await startUntilReady(harness);
+  harness.costs(1_000);
+  await harness.pass(60_000);
+  const before = harness.scans.length;
+  await harness.pass(120_000);
+  assert.equal(harness.scans.length - before, 2);
+  assert.equal(harness.agent.report().verdict, 'healthy');
+  assert.equal(await countScansBesideClients(pod, LEARNER, 120), 8);
+});
+
+const SIZED = { ensemble: createSizedEnsemble(3) };
+
+test('the clients of a shared port cause no extra scan, and do not hide the loss of a peer', async (t) => {
+  const listRows = (second: number, peers: readonly string[]): Socket[] => [
+    listens('*:5701'),
+    ...Array.from({ length: 50 }, (_, index) =>
+      row(`${POD}:5701`, `10.98.0.${1 + index}:${30_000 + second}`),
+    ),
+    ...peers.map((peer) => row(`${POD}:40000`, `${peer}:5701`)),
+  ];
+  const pod = await createNetlinkHarness(t, listRows(0, PEERS), { ...SIZED, profile: hazelcast });
+  const { harness, setSocketsAndCounters } = pod;
+  await startUntilReady(harness);
+  await harness.pass(20_000);
+  const before = harness.scans.length;
+  for (let second = 1; second <= 30; second += 1) {
+    setSocketsAndCounters(listRows(second, PEERS));
+    await harness.pass(1_000);
+  }
+  const scans = harness.scans.slice(before);
+  assert.deepEqual([...new Set(scans.map((scan) => scan.split(' ')[1]))], ['max-age']);
+  setSocketsAndCounters(listRows(30, [PEER]));
+  await harness.pass(1_200);
+  assert.ok(harness.agent.report().links.every(({ peer }) => peer !== OTHER));
+});
+
+test("an overdue heartbeat makes a leader search the clients for its follower's stall", async (t) => {
+  const listRows = (silentMs: number): Socket[] => [
+    ...member(POD, 'leader'),
+    ...istioSidecar(),
+    ...Array.from({ length: 50 }, (_, index) =>
+      row(`${POD}:15006`, `10.98.0.${1 + index}:30000`, PROXY),
+    ),
+    ...PEERS.flatMap((peer, index) => [
+      {
+        ...row(`${POD}:15006`, `${peer}:40000`, PROXY),
+        ...(peer === PEER && silentMs >= 3_000 && STALLED),
+      },
+      row(`127.0.0.6:${40_000 + index}`, `${POD}:2888`, PROXY),
+      withLastReceivedMs(
+        row(`${POD}:2888`, `127.0.0.6:${40_000 + index}`),
+        peer === PEER ? silentMs : 0,
+      ),
+    ]),
+  ];
+  // The fault starts at each second of the interval between two routine scans.
+  for (let offsetMs = 0; offsetMs < 5_000; offsetMs += 1_000) {
+    const { harness, setSocketsAndCounters } = await createNetlinkHarness(t, listRows(0), SIZED);
+    await startUntilReady(harness);
+    await harness.pass(20_000 + offsetMs);
+    for (let silentMs = 1_000; silentMs <= 4_000; silentMs += 1_000) {
+      setSocketsAndCounters(listRows(silentMs));
+      await harness.pass(1_000);
+    }
+    const codes = harness.agent.report().findings.map(({ code }) => code);
+    assert.ok(codes.includes('stalled-link'), `${offsetMs}: ${codes}`);
+  }
+});
+
+const STALLED = { timer: 'retransmit', retransmits: 3, txQueueBytes: 20 } as const;
 
 function withLastReceivedMs(socket: Socket, lastHeardMs: number): Socket {
   return { ...socket, tcpInfo: { ...TCP_INFO, lastHeardMs } };

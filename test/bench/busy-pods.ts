@@ -17,6 +17,10 @@ export const CLIENT_PORTS = {
   proxied: PROXY.port,
 };
 
+const PORT_RANGE_FILE = '/proc/sys/net/ipv4/ip_local_port_range';
+/** The default range has too few source ports for a proxy with 50,000 clients. */
+const WIDE_PORT_RANGE = '5000 65535';
+
 export interface BusyPod extends Pod {
   readonly kind: keyof typeof CLIENT_PORTS;
   readonly clientCount: number;
@@ -42,6 +46,7 @@ export async function startBusyPods(fabric: Fabric, pods: readonly BusyPod[]): P
       port: CLIENT_PORTS[kind],
     });
     if (isProxy) {
+      await run('ip', ['netns', 'exec', pod.namespace, 'tee', PORT_RANGE_FILE], WIDE_PORT_RANGE);
       const server = { inside, address, port: ZOOKEEPER_PORTS.client };
       await connectCrowd(clientCount, { inside, isProxy }, server);
       await startStandIn(pod, 'proxy', address);
