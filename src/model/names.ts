@@ -104,6 +104,13 @@ export function toSiblingPodName(name: string, identity: PodIdentity): string | 
   return own !== null && own === stripOrdinal(absolute) ? absolute : null;
 }
 
+/** Returns the absolute name of a pod that exists if this pod's StatefulSet has more than one. */
+export function getNeighborPodName(identity: PodIdentity): string | null {
+  const [, set, ordinal, service] =
+    /^([^.]+)-(\d+)\.(.+)$/.exec(formatPodFqdn(identity) ?? '') ?? [];
+  return set === undefined ? null : `${set}-${Math.abs(Number(ordinal) - 1)}.${service}.`;
+}
+
 /** Removes the StatefulSet ordinal from a pod's FQDN. Returns `null` if the name has no ordinal. */
 function stripOrdinal(fullName: string): string | null {
   const [, set, service] = /^([^.]+)-\d+\.(.+)$/.exec(fullName) ?? [];

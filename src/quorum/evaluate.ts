@@ -39,6 +39,7 @@ import { updateOldAddresses } from './local/old-addresses.ts';
 import { evaluateQuorumStatus } from './local/quorum-status.ts';
 import { markSharedHost } from './local/shared-host.ts';
 import { rejectClientAddresses } from './members/client-addresses.ts';
+import { isStandaloneBesideOtherPods } from './members/neighbor-pod.ts';
 import { listPodAddresses } from './members/pod-addresses.ts';
 import {
   countVoters,
@@ -154,7 +155,9 @@ function applyServerStatus(
   const { ensemble, podName, profile } = configured;
   // The role ends as soon as the server closes its listeners or opens a peer port.
   const wasStandalone = previous.conditions.has('role standalone');
-  const reported = preferServerReportedMembers(ensemble, podName, observation, wasStandalone);
+  const reported = isStandaloneBesideOtherPods(configured, observation)
+    ? ensemble
+    : preferServerReportedMembers(ensemble, podName, observation, wasStandalone);
   const usesQuorum = observation.asked.server?.status.noQuorum === undefined;
   return {
     ...configured,

@@ -24,6 +24,7 @@ import { listServerHostNames, recordServerStatus } from '../../model/server-stat
 import type { EvaluationSettings } from '../../model/settings.ts';
 import { isServerFaultUnconfirmed } from '../../quorum/local/server-faults.ts';
 import { buildClientFilter } from '../../quorum/members/client-filter.ts';
+import { listNeighborNames } from '../../quorum/members/neighbor-pod.ts';
 import { listNamesToResolve } from '../../quorum/members/resolve-members.ts';
 import { buildSocketPriorityFilter, STATE_BEFORE_FIRST_SCAN } from '../../quorum/state.ts';
 import { assessMemberHealth } from '../../report/assess.ts';
@@ -98,7 +99,10 @@ export async function scanProcFilesystem(
     listeners: observation.table?.listeners.map((socket) => socket.local) ?? [],
     localAddresses: interfaces.addresses() ?? [],
   });
-  const serverNames = listServerHostNames(local.server).filter((name) => !names.has(name));
+  const serverNames = [
+    ...listServerHostNames(local.server),
+    ...listNeighborNames(evaluation, local),
+  ].filter((name) => !names.has(name));
   const resolved = {
     ...observation,
     asked: { ...NO_QUERY_RESULTS, ...local },

@@ -32,6 +32,7 @@ import {
 import type { NodeLoad } from '../../model/report.ts';
 import { listMemberHostNames, listServerHostNames } from '../../model/server-status.ts';
 import type { Address, Endpoint } from '../../model/socket.ts';
+import { listNeighborNames } from '../../quorum/members/neighbor-pod.ts';
 import { listNamesToResolve } from '../../quorum/members/resolve-members.ts';
 import { alignDelayMs } from '../../util/pure/aligned-timers.ts';
 import { getErrorMessage } from '../../util/pure/errors.ts';
@@ -182,6 +183,7 @@ export async function createCollectors(
       [
         ...new Set([
           ...listNamesToResolve(members.ensemble()),
+          ...listNeighborNames({ ensemble: members.ensemble(), identity }, pollers.getResults()),
           ...listServerHostNames(pollers.getResults().server),
           ...listMemberHostNames(pollers.getResults().leaderMembers),
         ]),
@@ -212,10 +214,13 @@ export async function createCollectors(
     }),
     onScan(scan) {
       if (scan.unknownAddresses.length > 0) isUrgent = true;
+      // An open session does not show that the server has stopped accepting connections.
+      const isBacklogged =
+        hasWaitingConnections(scan) && last !== null && hasWaitingConnections(last);
       last = scan;
       pollers.startEnvoyIfPresent();
       if (server === null) return;
-      const current = fingerprintTopology(scan, pollers.getResults(), profile);
+      const current = `${fingerprintTopology(scan, pollers.getResults(), profile)};${isBacklogged}`;
       if (current === topology) return;
       topology = current;
       server.invalidate();
@@ -269,6 +274,10 @@ function listServerListeners({ report, listeners = [] }: SocketScanOutcome, prof
     ...endpoint,
     inode: find(endpoint)?.inode,
   }));
+}
+
+function hasWaitingConnections({ report }: SocketScanOutcome): boolean {
+  return report.ports.some(({ listener }) => (listener?.acceptQueue ?? 0) > 0);
 }
 
 /**

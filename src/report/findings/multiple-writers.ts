@@ -35,7 +35,8 @@ export function classifyLoneWriter(
   status: ServerStatus | null | undefined,
   { size, isOutOfQuorum, hasHadPeers }: WriterSituation,
 ): 'standalone' | 'primary' | null {
-  if (status?.role === 'standalone') return (size ?? 1) > 1 ? 'standalone' : null;
+  // A standalone server's size is 1, unless more members are configured or its StatefulSet has other pods.
+  if (status?.role === 'standalone') return size === 1 ? null : 'standalone';
   // The first pod of a new ensemble is alone too, but it has never had a peer.
   const isAbandoned = isOutOfQuorum && (hasHadPeers || (status?.failover?.knownVoters ?? 1) > 1);
   const hasSyncedReplica = status?.replication?.problem === null;
@@ -90,7 +91,7 @@ export function detectMultipleWriters(evaluation: Evaluation): FindingWithoutSev
   return {
     ...common,
     certainty: 'suspected',
-    summary: `This server runs standalone although it should be one of ${size} voters, and the others may accept writes too.`,
+    summary: `This server runs standalone although it should be one of ${size ?? 'several'} voters, and the others may accept writes too.`,
     evidence: ['server status: standalone'],
     remedy: `${MAY_RUN_ALONE} ${common.remedy}`,
   };

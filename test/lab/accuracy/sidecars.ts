@@ -24,7 +24,8 @@ export function startSidecars(spec: EnsembleSpec, place: Place, build: ProbeBuil
     ? []
     : buildMemberArguments(spec, listKnownPods(place, spec.initialSize));
   return combineProcesses(
-    start('default', []),
+    // The lab's pods have no host names of their own, from which the sidecar would take this value.
+    start('default', [`--pod-name=${place.pod.name}`]),
     start('gated', [`--profile=${spec.profile}`, ...members, ...build.gateArguments, ...extra]),
   );
 }

@@ -3,14 +3,26 @@ import { test } from 'node:test';
 import { listOtherMembers } from '../../../src/agent/current-members.ts';
 import { type MemberReport, NO_QUERY_RESULTS } from '../../../src/model/evidence.ts';
 import { createMemberReport } from '../../../src/model/member-report.ts';
+import type { DnsAnswer } from '../../../src/model/names.ts';
 import {
   createServerStatus,
   recordServerStatus,
   type ServerStatus,
 } from '../../../src/model/server-status.ts';
+import type { Ensemble } from '../../../src/model/settings.ts';
 import { listens, member, POD } from '../../links/rows.ts';
 import { peers, silent } from '../asked-evidence.ts';
-import { getFinding, listByAddress, listCodes, ONE_SHOT, scanOnce } from '../scans.ts';
+import { published, unpublished } from '../observation.ts';
+import {
+  createSizedEnsemble,
+  getFinding,
+  getLastReport,
+  listByAddress,
+  listCodes,
+  ONE_SHOT,
+  repeatScan,
+  scanOnce,
+} from '../scans.ts';
 import { LEARNER, OTHER, PEER } from '../zookeeper-rows.ts';
 
 function ask(fields: Partial<ServerStatus>, peerReport?: Partial<MemberReport>) {
@@ -64,4 +76,44 @@ test('a standalone server is ready if it says so, and otherwise the remedy names
   );
   assert.equal(certainty, 'suspected');
   assert.match(remedy, /--ensemble-size 1/);
+});
+
+test('without a size, a standalone server is ready only if DNS shows no other pod of its StatefulSet', () => {
+  const watch = (
+    pod: string,
+    answers: Record<string, DnsAnswer>,
+    ensemble: Ensemble = { kind: 'unset' },
+  ) => {
+    const identity = {
+      kind: 'known',
+      pod,
+      service: 'zk',
+      namespace: 'data',
+      domain: 'cluster.local',
+    } as const;
+    const names = new Map(
+      Object.entries(answers).map(([name, answer]) => [
+        `${name}.zk.data.svc.cluster.local.`,
+        answer,
+      ]),
+    );
+    const steps = repeatScan([listens('*:2181')], 20, { names }).map((step) => {
+      const status = createServerStatus('serving', { role: 'standalone' });
+      return {
+        ...step,
+        asked: { server: { status, atMs: step.atMs ?? 0, consecutive: 9, stalledMs: 0 } },
+      };
+    });
+    const report = getLastReport(steps, { ensemble, identity, podName: pod });
+    return [report.ready, listCodes(report).includes('accepts-writes-alone')];
+  };
+  const found = published(0, '10.0.0.2');
+  assert.deepEqual(watch('zk-0', { 'zk-1': found }), [false, true]);
+  assert.deepEqual(watch('zk-2', { 'zk-1': found }), [false, true]);
+  assert.deepEqual(watch('zk-0', { 'zk-1': unpublished(0, 0) }), [true, false]);
+  assert.deepEqual(
+    watch('zk-0', { 'zk-1': { kind: 'failed', addresses: [], atMs: 0, reason: 'EAI_AGAIN' } }),
+    [true, false],
+  );
+  assert.deepEqual(watch('zk-0', { 'zk-1': found }, createSizedEnsemble(1)), [true, false]);
 });
