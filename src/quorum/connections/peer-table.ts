@@ -76,9 +76,16 @@ export function buildPeerTable(input: QuorumEvaluationInput): PeerTable {
   return { rows, links: sockets.links.filter(isShown), clientLinks, ambiguousCount };
 }
 
+export function findPeer(
+  peers: readonly Peer[],
+  address: Link['peer'] | undefined,
+): Peer | undefined {
+  return peers.find((peer) => peer.address === address);
+}
+
 /** Returns the row of the connections whose source address a mesh proxy hides. */
 export function findHiddenPeer(peers: readonly Peer[]): Peer | undefined {
-  return peers.find(({ address }) => address === null);
+  return findPeer(peers, null);
 }
 
 export function listLinkedPeers(peers: readonly Peer[]): Peer[] {

@@ -1,13 +1,13 @@
 import { hasReceivedDataRecently, MAX_RECENT_DATA_AGE_MS } from '../../links/stall.ts';
 import type { PeerQueryHistory } from '../../model/evidence.ts';
+import type { Link } from '../../model/link.ts';
 import { getQuorumPort, needsMajority, type QuorumRule } from '../../model/profile.ts';
 import type { QuorumVerifier } from '../../model/settings.ts';
 import { hasWeightedQuorum, listWeightedVoters } from '../../model/vote-weights.ts';
 import { getHeartbeatSettings, HEARTBEAT_INTERVALS_UNTIL_LATE } from '../connections/heartbeat.ts';
-import { getConnectionsByPortName } from '../connections/peer-connections.ts';
+import { findPeer, type QuorumRuleInput } from '../connections/peer-table.ts';
 import { MIN_TIMEOUTS, type RequestHistoryByPeer } from '../connections/reachability.ts';
-import type { QuorumEvaluationInput } from '../input.ts';
-import { findMemberByAddress, getCustomQuorumDefinition } from '../members/resolve-members.ts';
+import { getCustomQuorumDefinition } from '../members/resolve-members.ts';
 import type { RoleAndQuorumMembership } from './in-quorum.ts';
 
 export type NetworkIsolationStatus =
@@ -70,17 +70,17 @@ export function detectIsolationFromPeerTimeouts(
  * isolates this pod. A follower that still reaches its leader is never considered isolated.
  */
 export function evaluateNetworkIsolation(
-  input: QuorumEvaluationInput,
+  input: QuorumRuleInput,
   result: RoleAndQuorumMembership,
 ): NetworkIsolationStatus {
-  const { observation, settings, members } = input;
+  const { observation, settings, members, peerTable } = input;
   const { asked, nowMs } = observation;
   const { profile, ensemble } = settings;
   // A server that lists only itself needs no peer, although its former peers are still queried.
   if (asked.peers === null || members.length === 1) return { kind: 'connected' };
   const { history } = asked.peers.answer;
   const leader =
-    result.role === 'learner' ? findMemberByAddress(members, result.leader?.peer ?? '') : undefined;
+    result.role === 'learner' ? findPeer(peerTable.rows, result.leader?.peer)?.member : undefined;
   if (leader !== undefined && history.get(leader.name)?.timeouts === 0)
     return { kind: 'connected' };
   const isolation = detectIsolationFromPeerTimeouts(
@@ -110,7 +110,7 @@ export function evaluateNetworkIsolation(
  * or the failure of one of several networks.
  */
 function receivesDespiteTimeouts(
-  { sockets, settings, members, observation }: QuorumEvaluationInput,
+  { settings, peerTable, observation }: QuorumRuleInput,
   { silent, sinceMs }: Extract<NetworkIsolationStatus, { kind: 'isolated' }>,
 ): boolean {
   const spec = getQuorumPort(settings.profile);
@@ -127,24 +127,21 @@ function receivesDespiteTimeouts(
   const withinMs =
     settings.profile.quorum.kind === 'hub' ? Math.max(sinceTimeoutsMs, lateMs) : sinceTimeoutsMs;
   const isLongSilence = observation.nowMs - sinceMs >= LONG_SILENCE_MS;
-  return getConnectionsByPortName(sockets, spec.role).some(
-    ({ peer, direction, state, rows: [row] }) => {
-      const member = findMemberByAddress(members, peer ?? '');
-      // An address that matches no member may be one of the unresponsive peers behind a mesh proxy or
-      // NAT. Assume that it is, unless the connection could also come from a client.
-      const isSilentPeer =
-        member === undefined
-          ? direction === 'outbound' || spec.alsoUsedBy === undefined
-          : silent.includes(member.name);
-      return (
-        isSilentPeer &&
-        state === 'up' &&
-        row !== undefined &&
-        (isLongSilence
-          ? row.tcpInfo === undefined || hasReceivedDataRecently(row, LONG_SILENCE_MS)
-          : hasReceivedDataRecently(row, withinMs))
-      );
-    },
+  const isReceiving = ({ role, state, rows: [row] }: Link): boolean =>
+    role === spec.role &&
+    state === 'up' &&
+    row !== undefined &&
+    (isLongSilence
+      ? row.tcpInfo === undefined || hasReceivedDataRecently(row, LONG_SILENCE_MS)
+      : hasReceivedDataRecently(row, withinMs));
+  // An unidentified peer may be one of the unresponsive ones behind a mesh proxy or NAT. Assume that it
+  // is, unless the connection could also come from a client.
+  const isFromPeer = ({ direction }: Link): boolean =>
+    direction === 'outbound' || spec.alsoUsedBy === undefined;
+  return peerTable.rows.some(({ member, allLinks }) =>
+    allLinks.some(
+      (link) => isReceiving(link) && (member ? silent.includes(member.name) : isFromPeer(link)),
+    ),
   );
 }
 
