@@ -19,6 +19,7 @@ import {
   PROC_NET_TCP_FILES,
   readConnectionCounters,
   readKernelTcpCounters,
+  readSourcePortCount,
 } from '../sockets/proc.ts';
 import {
   groupPortsByPurpose,
@@ -88,7 +89,15 @@ export async function scanPodSockets(
   const [nowMs, at, meter] = [clock(), deps.wallClock().toISOString(), deps.meter()];
   const { rowCap, sliceMs } = scan;
   const whole = reason !== 'tick';
-  const wanted = { files, watched: getWatchedPorts(profile), rowCap, whole, isStalled };
+  const portRange = whole && readSourcePortCount(deps.procRoot);
+  const wanted = {
+    files,
+    watched: getWatchedPorts(profile),
+    rowCap,
+    whole,
+    isStalled,
+    ...portRange,
+  };
   const read = (filter: SocketRetentionFilter) =>
     sockets.read({ ...wanted, rowFilter: filter }, { sliceMs, clock, pause, meter });
   let reading: SocketSourceResult | null = null;

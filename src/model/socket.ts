@@ -188,6 +188,8 @@ export interface SocketTable {
   readonly captureCrowd: boolean;
   /** True if some clients on the members' ports or on the proxy's ports were only counted. */
   readonly hasUnstoredClients?: boolean;
+  /** The size of the pod's `net.ipv4.ip_local_port_range`. Saved tables and pasted listings do not provide it. */
+  readonly sourcePortCount?: number;
   /**
    * A sample of the member-to-member connections that were too short-lived for a scan to see. The
    * sample covers the last minute and requires netlink.

@@ -2,7 +2,7 @@ import { closeSync, readSync } from 'node:fs';
 import { endianness } from 'node:os';
 import { join } from 'node:path';
 import type { KernelTcpCounters } from '../model/report.ts';
-import { detectKernel, type KernelKind } from '../model/socket.ts';
+import { detectKernel, type KernelKind, type SocketTable } from '../model/socket.ts';
 import { getErrorCode } from '../util/pure/errors.ts';
 import {
   createTooLargeError,
@@ -145,6 +145,14 @@ export function readConnectionCounters(root: string): KernelTcpCounters {
 /** Reads the kernel's TCP counters. Unreadable counters are `null`. */
 export function readKernelTcpCounters(root: string): KernelTcpCounters {
   return parseKernelTcpCounters(readText(root, 'snmp'), readText(root, 'netstat'));
+}
+
+/** Reads the size of the range of ephemeral ports. The result is empty if that setting is unreadable. */
+export function readSourcePortCount(root: string): Pick<SocketTable, 'sourcePortCount'> {
+  const text = readText(join(root, 'sys'), 'ipv4/ip_local_port_range') ?? '';
+  const [, first, last] = /^(\d+)\s+(\d+)\s*$/.exec(text) ?? [];
+  const sourcePortCount = Number(last) - Number(first) + 1;
+  return sourcePortCount > 0 ? { sourcePortCount } : {};
 }
 
 /** Reads the counters of each interface. The result is empty if `/proc/net/dev` is unreadable. */

@@ -36,7 +36,7 @@ const MAX_PENDING_CONNECTS = 32;
 
 /** Builds a `SocketTable` of bounded size. The /proc and netlink readers share this builder. */
 export function createSocketTableBuilder(options: SocketTableBuilderOptions) {
-  const { watched, rowCap, rowFilter = KEEP_ALL_SOCKETS } = options;
+  const { watched, rowCap, sourcePortCount, rowFilter = KEEP_ALL_SOCKETS } = options;
   const kindOfPort = classifyPorts(watched);
   const ports = createPortCounter(
     [...watched.counted, ...watched.peer, ...watched.capture],
@@ -97,6 +97,7 @@ export function createSocketTableBuilder(options: SocketTableBuilderOptions) {
       duplicates,
       captureCrowd: connections.isCaptureFlooded(),
       ...(clients?.hasDropped() && { hasUnstoredClients: true }),
+      ...(sourcePortCount !== undefined && { sourcePortCount }),
       coverage:
         connections.isTruncated() || listeners.isTruncated()
           ? { kind: 'truncated', listenersMissing: listeners.isTruncated() }

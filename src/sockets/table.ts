@@ -105,7 +105,7 @@ export interface SocketSource {
   read(request: SocketTableReadRequest, timing: TimeSliceOptions): Promise<SocketSourceResult>;
 }
 
-export interface SocketTableBuilderOptions {
+export interface SocketTableBuilderOptions extends Pick<SocketTable, 'sourcePortCount'> {
   readonly watched: WatchedPorts;
   /** The maximum number of member-to-member connections that one scan stores. */
   readonly rowCap: number;

@@ -1,5 +1,7 @@
 // The verdict and the size of the table must not depend on the number of clients.
 import assert from 'node:assert/strict';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { scanPodSockets } from '../../src/agent/socket-poller.ts';
 import { EMPTY_NON_SOCKET_HEALTH_INPUTS } from '../../src/model/observation.ts';
@@ -17,6 +19,7 @@ import { istioSidecar, listens, member, PEERS, POD, PROXY, row } from '../links/
 import { counters } from '../quorum/observation.ts';
 import { createSizedEnsemble, listByAddress, ONE_SHOT, scanOnce } from '../quorum/scans.ts';
 import { fileText } from '../sockets/kernel-text.ts';
+import { createFakeProcDirectory } from './pod.ts';
 
 type Connect = (address: string, port: number, source: number) => Socket[];
 
@@ -52,7 +55,7 @@ const SERVERS = [
   },
 ];
 
-async function scan(rows: readonly Socket[], settings: EvaluationSettings) {
+async function scan(rows: readonly Socket[], settings: EvaluationSettings, procRoot = '') {
   const text = Buffer.from(fileText(rows));
   const sockets: SocketSource = {
     canRefresh: () => false,
@@ -67,7 +70,7 @@ async function scan(rows: readonly Socket[], settings: EvaluationSettings) {
   const clock = () => 0;
   const { observation } = await scanPodSockets(
     {
-      procRoot: '',
+      procRoot,
       sockets,
       clock,
       wallClock: () => new Date(0),
@@ -184,3 +187,23 @@ function summarize({ report }: Awaited<ReturnType<typeof scan>>) {
   const { verdict, inQuorum, quorum, findings } = report;
   return [verdict, inQuorum, quorum.votes, findings.map(({ code }) => code)];
 }
+
+test('a proxy runs out of source ports only at the end of the range that the pod has', async (t) => {
+  const [, , leader] = SERVERS;
+  assert.ok(leader);
+  const clients = Array.from({ length: 1_000 }, (_, index) =>
+    leader.client(getClientAddress(index), 10_000 + index),
+  );
+  const rows = [...leader.listeners, ...clients.flat(), ...PEERS.flatMap(leader.peer)];
+  const settings = { ...ONE_SHOT, profile: zookeeper, ensemble: createSizedEnsemble(3) };
+  const { root } = createFakeProcDirectory(t, []);
+  mkdirSync(join(root, 'sys/net/ipv4'), { recursive: true });
+  const isExhausted = async (range: string) => {
+    writeFileSync(join(root, 'sys/net/ipv4/ip_local_port_range'), range);
+    const { report } = await scan(rows, settings, root);
+    return report.findings.some(({ code }) => code === 'exhausted-passthrough-ports');
+  };
+  assert.equal(await isExhausted('10000\t11099\n'), true);
+  assert.equal(await isExhausted('10000\t11999\n'), false);
+  assert.equal(await isExhausted('unreadable'), false);
+});

@@ -172,7 +172,7 @@ function detectMissingUpstream(evaluation: Evaluation): FindingWithoutSeverity |
  * The size of the default `net.ipv4.ip_local_port_range` (32768 to 60999). New connections start to
  * fail when about 90 % of it is in use.
  */
-const SOURCE_PORTS = 28_232;
+const DEFAULT_SOURCE_PORTS = 28_232;
 const EXHAUSTED_SHARE = 0.9;
 
 /**
@@ -189,11 +189,12 @@ function detectExhaustedPorts({ settings, table }: Evaluation): FindingWithoutSe
     });
   const open = used.reduce((sum, port) => sum + port.open, 0);
   const timeWait = used.reduce((sum, port) => sum + port.timeWait, 0);
-  if (open + timeWait < SOURCE_PORTS * EXHAUSTED_SHARE) return null;
+  const { sourcePortCount = DEFAULT_SOURCE_PORTS } = table;
+  if (open + timeWait < sourcePortCount * EXHAUSTED_SHARE) return null;
   return {
     code: 'exhausted-passthrough-ports',
     certainty: 'suspected',
-    summary: `The mesh proxy is running out of source ports for its connections to the server. ${open + timeWait} of ${SOURCE_PORTS} source ports of 127.0.0.6 are in use, ${timeWait} of them by closed connections in TIME_WAIT.`,
+    summary: `The mesh proxy is running out of source ports for its connections to the server. ${open + timeWait} of ${sourcePortCount} source ports of 127.0.0.6 are in use, ${timeWait} of them by closed connections in TIME_WAIT.`,
     evidence: used.map(
       (port) =>
         `port ${port.port}: ${port.open} open connections from 127.0.0.6, ${port.timeWait} in TIME_WAIT`,
