@@ -224,6 +224,9 @@ async function compareSources(
     const before = await readProcSocketTables(root, PROC_NET_TCP_FILES, request, timing);
     const between = await netlink.read(request, timing).catch((error: Error) => error.message);
     if (typeof between === 'string') return { code: 'netlink-failed', reason: between };
+    // If a limit was reached, netlink and /proc may have kept different subsets of the sockets.
+    const { coverage, listeners } = between.table;
+    if (coverage.kind !== 'whole' || listeners.length >= MAX_COMPARED_ROWS) return null;
     const after = await readProcSocketTables(root, PROC_NET_TCP_FILES, request, timing);
     reason = findDifference(before.table, between.table, after.table);
     if (reason === null) return null;
@@ -242,10 +245,6 @@ function findDifference(
   between: SocketTable,
   after: SocketTable,
 ): string | null {
-  // Skip the comparison if the socket limit was reached, because netlink and /proc may then have
-  // kept different subsets of the sockets.
-  if (between.coverage.kind !== 'whole' || between.listeners.length >= MAX_COMPARED_ROWS)
-    return null;
   const [was, is, stays] = [listListeners(before), listListeners(between), listListeners(after)];
   const lacking = [...was].find((one) => stays.has(one) && !is.has(one));
   if (lacking !== undefined)
