@@ -5,6 +5,8 @@
 import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
+import { createFakeAdmin } from '../collectors/envoy/fake-admin.ts';
+import { readEnvoyFixture } from '../collectors/envoy/fixture.ts';
 import { createClientHandler, readClockMs } from '../demo/client-port.ts';
 import { createMember } from '../demo/member.ts';
 import { ZOOKEEPER_PORTS } from '../demo/stand-in.ts';
@@ -15,6 +17,7 @@ import { CLIENT_INTERVAL_MS } from './groups.ts';
 const HAZELCAST_HEARTBEAT_MS = 5_000;
 /** The outbound and health ports by which the sidecar recognizes Istio's proxy. */
 const OTHER_PROXY_PORTS = [15_001, 15_021];
+const ADMIN_PORT = 15_000;
 /** The source ports of the proxy's live connections lie below those of the idle clients. */
 const PROXY_SOURCE_PORTS = { first: 5_000, count: 9_000 };
 
@@ -70,7 +73,14 @@ function sendHeartbeats(socket: Socket): void {
  * port themselves, first for the election port and then for the quorum port.
  */
 async function playProxy(): Promise<void> {
+  // In this recording, the proxy delivers all three ports to the pod's address.
+  const recorded = JSON.parse(readEnvoyFixture('istiod/sidecar-tls-simple'));
   process.setuid?.(PROXY.uid);
+  createFakeAdmin({
+    serverInfo: recorded.server_info,
+    clusters: recorded.clusters_answer,
+    listeners: recorded.listeners_answer_all_inbound,
+  }).listen(ADMIN_PORT, '127.0.0.1');
   const { election, quorum, client } = ZOOKEEPER_PORTS;
   const nextPorts = new Map(PEER_ADDRESSES.map((peer) => [peer, [election, quorum]]));
   let dialed = 0;

@@ -1,7 +1,6 @@
 import { once } from 'node:events';
-import { createServer as createHttpServer } from 'node:http';
 import { connect, createServer } from 'node:net';
-import { buildResponse, type FakeAdminResponses } from '../collectors/envoy/fake-admin.ts';
+import { createFakeAdmin, type FakeAdminResponses } from '../collectors/envoy/fake-admin.ts';
 import { readEnvoyFixture } from '../collectors/envoy/fixture.ts';
 import type { Ports } from './member.ts';
 import type { StandIn } from './stand-in.ts';
@@ -40,11 +39,10 @@ export async function startFaultyProxy(
   { watched, ports }: StandIn,
   adminPort: number,
 ): Promise<() => void> {
-  const configuration = readLoopbackConfiguration(ports);
-  const admin = createHttpServer((request, response) => {
-    const url = new URL(request.url ?? '/', 'http://localhost');
-    response.end(JSON.stringify(buildResponse(url, configuration)));
-  }).listen(adminPort, watched.address);
+  const admin = createFakeAdmin(readLoopbackConfiguration(ports)).listen(
+    adminPort,
+    watched.address,
+  );
   await once(admin, 'listening');
   const servers = ISTIO_PORTS.map((port) =>
     createServer((socket) => socket.destroy()).listen(port, watched.address),

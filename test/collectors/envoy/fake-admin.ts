@@ -1,4 +1,4 @@
-import { createServer } from 'node:http';
+import { createServer, type Server } from 'node:http';
 import type { TestContext } from 'node:test';
 import { getField, getList, getString } from '../../../src/util/pure/json-fields.ts';
 
@@ -21,14 +21,18 @@ export async function startFakeAdmin(
   t: TestCleanup,
   responses: FakeAdminResponses,
 ): Promise<number> {
-  const server = createServer((request, response) => {
-    const url = new URL(request.url ?? '/', 'http://127.0.0.1');
-    response.end(JSON.stringify(buildResponse(url, responses) ?? {}));
-  });
+  const server = createFakeAdmin(responses);
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   t.after(() => server.close());
   const address = server.address();
   return typeof address === 'object' && address !== null ? address.port : 0;
+}
+
+export function createFakeAdmin(responses: FakeAdminResponses): Server {
+  return createServer((request, response) => {
+    const url = new URL(request.url ?? '/', 'http://127.0.0.1');
+    response.end(JSON.stringify(buildResponse(url, responses) ?? {}));
+  });
 }
 
 export function buildResponse(
