@@ -21,9 +21,6 @@ updates:
       minor:
         update-types: [minor, patch]
     ignore:
-      # Version 6 has no lib/memory.js, which the probe loads directly to save memory.
-      - dependency-name: systeminformation
-        update-types: ['version-update:semver-major']
       # The types must match the oldest supported Node.js.
       - dependency-name: '@types/node'
         update-types: ['version-update:semver-major']

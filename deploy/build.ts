@@ -97,7 +97,7 @@ const { metafile } = await build({
   splitting: true,
   format: 'esm',
   platform: 'node',
-  target: 'node20.19',
+  target: 'node26',
   external: EXTERNAL_PACKAGES,
   plugins: [omitUnusedModules, omitBinaryMediaTypes],
   banner: { js: DEFINE_REQUIRE },

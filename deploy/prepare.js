@@ -4,8 +4,6 @@
  * To build a git dependency, npm runs a nested `npm install` in a temporary clone. That process
  * inherits `--global`. It therefore skips the development dependencies, and it replaces the package's
  * global folder with a link to the clone, which npm deletes afterwards.
- *
- * This file is plain JavaScript because tsx is one of the missing dependencies.
  */
 import { execFileSync } from 'node:child_process';
 import { copyFileSync, existsSync, mkdirSync, realpathSync, unlinkSync } from 'node:fs';
@@ -44,7 +42,7 @@ if (globalFolder !== null) {
   unlinkSync(globalFolder);
   mkdirSync(globalFolder, { recursive: true });
 }
-if (!existsSync('node_modules/tsx')) installDependencies(checkout, ['--include=dev']);
+if (!existsSync('node_modules/esbuild')) installDependencies(checkout, ['--include=dev']);
 if (globalFolder !== null) {
   // The link also replaced the dependencies that the outer install had already unpacked.
   for (const file of ['package.json', 'package-lock.json'])

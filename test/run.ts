@@ -43,8 +43,6 @@ const V8_FLAGS = [
   '--single-threaded-gc',
   '--no-turbo-inlining',
 ];
-/** The parts that measure pauses and growth keep V8's defaults. */
-const DEFAULT_FLAGS = process.execArgv;
 
 /** These parts have their own runners. */
 const OWN_PROGRAM = new Set(['lab', 'cluster']);
@@ -101,7 +99,7 @@ async function runParts(names: readonly string[]): Promise<number> {
     {
       files: tolerant.map((file) => bundles.get(file) ?? file),
       concurrency: AT_ONCE_IF_TOLERATED,
-      flags: IS_BUNDLED ? V8_FLAGS : [...V8_FLAGS, ...DEFAULT_FLAGS],
+      execArgv: V8_FLAGS,
     },
     { files: others, concurrency: AT_ONCE },
     { files: alone, concurrency: 1 },
@@ -138,18 +136,16 @@ async function prepareTestProcesses(
 interface Round {
   readonly files: string[];
   readonly concurrency: number;
-  /** The Node.js flags of the test processes. */
-  readonly flags?: string[];
+  /** The Node.js flags of the test processes. The parts that measure pauses and growth have none. */
+  readonly execArgv?: string[];
 }
 
 /** Runs the files round by round, and returns the failures of each file that has any. */
 async function runRounds(rounds: readonly Round[]): Promise<Map<string, TestFailure[]>> {
   const failed = new Map<string, TestFailure[]>();
   async function* events() {
-    for (const { flags = DEFAULT_FLAGS, ...round } of rounds) {
+    for (const round of rounds) {
       if (round.files.length === 0) continue;
-      // In Node.js 20, `run` has no option for flags, and passes on those of this process.
-      process.execArgv = flags;
       yield* run(round).on('test:fail', (failure) => {
         const file = failure.file ?? '';
         failed.set(file, [...(failed.get(file) ?? []), failure]);

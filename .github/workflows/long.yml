@@ -48,8 +48,8 @@ jobs:
           fetch-depth: 0
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: git show 6c3deb5c:deploy/prometheus/rules.yaml >"$RUNNER_TEMP/released.yaml"
-      - run: .ci/run node --import tsx test/deploy/paging/compare.ts --details "$RUNNER_TEMP/released.yaml"
-      - run: .ci/run node --import tsx test/deploy/paging/compare-writers.ts
+      - run: .ci/run node test/deploy/paging/compare.ts --details "$RUNNER_TEMP/released.yaml"
+      - run: .ci/run node test/deploy/paging/compare-writers.ts
   kind:
     runs-on: ubuntu-latest
     timeout-minutes: 180
@@ -63,7 +63,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with:
-          node-version: 24
+          node-version: 26
           package-manager-cache: false
       - run: npm ci
       # These versions belong to the node image in test/cluster/kind/up.

@@ -148,7 +148,7 @@ jobs:
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with:
           # The npm of this version supports trusted publishing, which needs no stored token.
-          node-version: 24
+          node-version: 26
           package-manager-cache: false
       - run: npm ci
       - name: Publish under the owner's scope

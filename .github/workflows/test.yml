@@ -15,7 +15,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 90
     container:
-      image: docker.io/library/node:20-bookworm
+      image: docker.io/library/node:26-bookworm
       # The tests run in network namespaces, and the image tests run containers.
       options: --privileged
     steps:

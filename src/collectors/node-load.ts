@@ -1,6 +1,6 @@
 import { cpus, loadavg } from 'node:os';
 // Importing only this file of the `systeminformation` package saves 1.6 MiB of memory.
-import { mem } from 'systeminformation/lib/memory.js';
+import { mem } from 'systeminformation/linux/mem';
 import type { NodeLoad } from '../model/report.ts';
 
 /**

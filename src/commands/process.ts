@@ -161,16 +161,13 @@ function isPoolBusy(): boolean {
 }
 
 /**
- * Exits without waiting for other threads. Since Node.js 22.15, `execve` can replace the process
- * with one that exits with `code`. Older versions fall back to SIGKILL (exit code 137), or to an
- * abort (134 or 139) as PID 1, which cannot kill itself.
+ * Exits without waiting for other threads, by replacing the process with one that exits with `code`.
+ * Where that is impossible, it falls back to SIGKILL (exit code 137), or to an abort (134 or 139) as
+ * PID 1, which cannot kill itself.
  */
 function forceExit(code: number): never {
   try {
-    if ('execve' in process && typeof process.execve === 'function') {
-      const argv = [process.execPath, '-e', `process.exit(${code})`];
-      Reflect.apply(process.execve, process, [process.execPath, argv, {}]);
-    }
+    process.execve?.(process.execPath, [process.execPath, '-e', `process.exit(${code})`], {});
   } catch {
     // `execve` is not permitted here, so the fallback below applies.
   }

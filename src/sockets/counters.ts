@@ -24,7 +24,7 @@ export function parseProcNetCounterGroup(text: string, group: string): ReadonlyM
  */
 function findLinesWithPrefix(text: string, prefix: string): readonly string[] {
   const lines: string[] = [];
-  for (let at = text.indexOf(prefix); at >= 0 && lines.length < 2; ) {
+  for (let at = text.indexOf(prefix); at >= 0 && lines.length < 2;) {
     const end = text.indexOf('\n', at + 1);
     lines.push(text.slice(at + 1, end < 0 ? undefined : end));
     at = end < 0 ? -1 : text.indexOf(prefix, end);

@@ -231,7 +231,7 @@ export function createNetlinkResponseParser(littleEndian: boolean) {
      */
     read(chunk: Uint8Array, sequence: number, sink: SocketEntryConsumer): NetlinkChunkParseResult {
       let interrupted = false;
-      for (let from = 0; from < chunk.length; ) {
+      for (let from = 0; from < chunk.length;) {
         if (from + HEADER_BYTES > chunk.length) {
           return { end: markMalformed('a netlink message is truncated'), interrupted };
         }

@@ -188,7 +188,7 @@ function findTcpInfo(
   integers: IntegerReader,
 ): ParsedTcpInfo | null {
   const { u16 } = integers;
-  for (let attribute = at + SOCKET_ENTRY_BYTES; attribute + 4 <= end; ) {
+  for (let attribute = at + SOCKET_ENTRY_BYTES; attribute + 4 <= end;) {
     const length = u16(bytes, attribute);
     if (length < 4 || attribute + length > end) return null;
     if (u16(bytes, attribute + 2) === INET_DIAG_INFO) {

@@ -10,12 +10,7 @@ import type { SocketQueuesAndUid } from './table.ts';
 
 /** The reason why a line of `/proc/net/tcp` or `tcp6` could not be parsed. */
 export type SocketLineParseError =
-  | 'no-slot'
-  | 'short'
-  | 'bad-address'
-  | 'bad-state'
-  | 'bad-number'
-  | 'long';
+  'no-slot' | 'short' | 'bad-address' | 'bad-state' | 'bad-number' | 'long';
 
 const SPACE = 0x20;
 const COLON = 0x3a;

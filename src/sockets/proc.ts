@@ -91,7 +91,7 @@ async function readTable(
   if (open === null) return;
   const { fd, maxBytes } = open;
   try {
-    for (let bytes = 0, last = false; !last; ) {
+    for (let bytes = 0, last = false; !last;) {
       await slices.yieldIfDue();
       const length = readSync(fd, buffer, 0, buffer.length, null);
       scanner.push(buffer.subarray(0, length));
@@ -165,7 +165,7 @@ function readText(root: string, file: string): string | null {
   try {
     const { fd } = openRegularFile(join(root, 'net', file), MAX_COUNTERS_BYTES);
     try {
-      for (let text = ''; text.length <= MAX_COUNTERS_BYTES; ) {
+      for (let text = ''; text.length <= MAX_COUNTERS_BYTES;) {
         const bytes = readSync(fd, buffer, 0, buffer.length, null);
         if (bytes === 0) return text;
         text += buffer.toString('latin1', 0, bytes);

@@ -52,7 +52,7 @@ function startPoller(own: Partial<Report> = {}, peer: Partial<MemberReport> = {}
       results.push(result?.hasUnconfirmedFailure ? 'unconfirmed' : result?.failedPeers),
   });
   async function runFor(durationMs: number): Promise<void> {
-    for (const endMs = nowMs + durationMs; nowMs < endMs; ) nowMs += await poll();
+    for (const endMs = nowMs + durationMs; nowMs < endMs;) nowMs += await poll();
   }
   return { world, results, runFor, tests: probePeer.mock };
 }

@@ -17,7 +17,6 @@ import { benchInstalled } from './installed.ts';
 import { benchMemory } from './memory.ts';
 import { checkMemoryCgroupSupport } from './memory-cgroup.ts';
 import { checkNamespaceSupport } from './network.ts';
-import { imageMajor, measuredMajors, type NodeRelease, nodeRelease } from './node-release.ts';
 import { benchSaturatedNode } from './saturated.ts';
 import { benchScan } from './scan.ts';
 import { benchStart } from './start.ts';
@@ -119,39 +118,35 @@ async function bench(parts: ReadonlySet<string>, plan: typeof FULL): Promise<voi
   const model = cpus()[0]?.model ?? 'unknown';
   printLine(`Node ${process.versions.node}, Linux ${release()}, ${cpus().length} × ${model}`);
   if (parts.has('scan')) printLine(`### A full scan\n\n${await benchScan(plan.scan)}`);
+  const node = process.execPath;
   const builds = new Map([['this build', BUILT_PROGRAM]]);
   if (values.against !== undefined) builds.set('the other build', values.against);
   const [warmUpMs = plan.installed.warmUpMs, durationMs = plan.installed.durationMs] =
     values.seconds?.split(',').map((seconds) => Number(seconds) * 1_000) ?? [];
   if (parts.has('installed')) {
-    const { name, path: node } = await nodeRelease(imageMajor());
     for (const members of values.members.split(',').map(Number)) {
       const table = await benchInstalled({ warmUpMs, durationMs, node, builds, members });
-      printLine(`### As installed: ${members} members, ${name}\n\n${table}`);
+      printLine(`### As installed: ${members} members\n\n${table}`);
     }
   }
   if (parts.has('busy')) {
-    const { name, path: node } = await nodeRelease(imageMajor());
     const { clientCounts } = plan;
     const table = await benchBusyServers({ warmUpMs, durationMs, node, builds, clientCounts });
-    printLine(`### Beside busy servers: ${name}\n\n${table}`);
+    printLine(`### Beside busy servers\n\n${table}`);
   }
   if (parts.has('start')) {
-    const { name, path: node } = await nodeRelease(imageMajor());
-    printLine(`### Start-up: ${name}\n\n${await benchStart(node, builds, plan.starts)}`);
+    printLine(`### Start-up\n\n${await benchStart(node, builds, plan.starts)}`);
   }
   if (parts.has('saturated')) {
-    const { name, path: node } = await nodeRelease(imageMajor());
     const table = await benchSaturatedNode({ ...plan.saturated, node, builds });
-    printLine(`### On a saturated node: ${name}\n\n${table}`);
+    printLine(`### On a saturated node\n\n${table}`);
   }
   if (parts.has('throttled')) {
-    const { name, path: node } = await nodeRelease(imageMajor());
     const table = await benchCpuLimits(node, BUILT_PROGRAM, plan.throttledMs);
-    printLine(`### Under a CPU limit: ${name}\n\n${table}`);
+    printLine(`### Under a CPU limit\n\n${table}`);
   }
   if (parts.has('memory')) {
-    const memory = await benchMemory(await loadNodeReleases(), plan.memory, values.against ?? null);
+    const memory = await benchMemory(plan.memory, values.against ?? null);
     printLine(`### Memory\n\n${memory}`);
   }
   if (parts.has('accuracy')) {
@@ -162,18 +157,6 @@ async function bench(parts: ReadonlySet<string>, plan: typeof FULL): Promise<voi
     const missing = skipWithout('prometheus');
     printLine(`### A fleet in Prometheus\n\n${missing || (await benchFleet(plan.fleet))}`);
   }
-}
-
-async function loadNodeReleases(): Promise<NodeRelease[]> {
-  const found: NodeRelease[] = [];
-  for (const major of measuredMajors()) {
-    try {
-      found.push(await nodeRelease(major));
-    } catch {
-      printLine(`Not run on Node ${major}: npm could not fetch it.`);
-    }
-  }
-  return found;
 }
 
 function printLine(text: string): void {

@@ -7,7 +7,6 @@ import { buildTestProgramCommand, startProgram } from '../support/programs.ts';
 import { readCpuMs } from './cost.ts';
 import { type FreshNode, freshNode } from './fresh-node.ts';
 import { type MemoryCgroup, openMemoryCgroup } from './memory-cgroup.ts';
-import type { NodeRelease } from './node-release.ts';
 import { agentCommand, openPod, PORT, type Pod } from './pod.ts';
 import { formatMeasurement, markdown } from './table.ts';
 
@@ -37,33 +36,25 @@ const COLLECTIONS = 8;
  * Node.js release. The scenarios are an idle pod that is scraped and a worst-case pod with many
  * HTTP clients. `against` is a second build to compare with.
  */
-export async function benchMemory(
-  releases: readonly NodeRelease[],
-  plan: MemoryPlan,
-  against: string | null,
-): Promise<string> {
+export async function benchMemory(plan: MemoryPlan, against: string | null): Promise<string> {
   const programs = [BUILT_PROGRAM, ...(against === null ? [] : [against])];
   const quiet: string[][] = [];
   const worst: string[][] = [];
-  for (const { name, path } of releases) {
-    const byProc = ['--socket-source=proc'];
+  const byProc = ['--socket-source=proc'];
+  quiet.push([
+    'this build, by /proc alone',
+    ...(await contained((...held) => measureIdlePod([BUILT_PROGRAM, byProc], plan, ...held))),
+  ]);
+  for (const program of programs) {
+    const label = program === BUILT_PROGRAM ? 'this build' : program;
     quiet.push([
-      `${name}, by /proc alone`,
-      ...(await contained(path, (...held) =>
-        measureIdlePod([BUILT_PROGRAM, byProc], plan, ...held),
-      )),
+      label,
+      ...(await contained((...held) => measureIdlePod([program, []], plan, ...held))),
     ]);
-    for (const program of programs) {
-      const label = program === BUILT_PROGRAM ? name : `${name}, ${program}`;
-      quiet.push([
-        label,
-        ...(await contained(path, (...held) => measureIdlePod([program, []], plan, ...held))),
-      ]);
-      worst.push([
-        label,
-        ...(await contained(path, (...held) => measureWorstCasePod(program, plan, ...held))),
-      ]);
-    }
+    worst.push([
+      label,
+      ...(await contained((...held) => measureWorstCasePod(program, plan, ...held))),
+    ]);
   }
   const scrapes = plan.scrapes.toLocaleString('en');
   return [
@@ -82,10 +73,9 @@ export async function benchMemory(
 }
 
 async function contained(
-  node: string,
   measure: (node: FreshNode, cgroup: MemoryCgroup) => Promise<string[]>,
 ): Promise<string[]> {
-  const fresh = await freshNode(node);
+  const fresh = await freshNode(process.execPath);
   const cgroup = openMemoryCgroup(CONTAINER_LIMIT_MIB);
   try {
     return await measure(fresh, cgroup);

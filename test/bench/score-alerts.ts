@@ -9,7 +9,7 @@ import { findOutages, scorePages } from '../lab/accuracy/alerts/score.ts';
 import type { Target } from '../lab/accuracy/alerts/series.ts';
 import { formatAlertTable, type StateResult } from '../lab/accuracy/alerts/summary.ts';
 
-const USAGE = `usage: node --import tsx test/bench/score-alerts.ts DIR [OPTION...]
+const USAGE = `usage: node test/bench/score-alerts.ts DIR [OPTION...]
   DIR                          one system's folder below the --keep directory of the accuracy benchmark
   --rules TITLE=FILE           also score these rules on the sidecars' metrics
   --server-rules PROFILE=FILE  also score these rules on the metrics of that profile's servers`;

@@ -136,13 +136,12 @@ async function runFile(
   file: string,
   results: string,
 ): Promise<string | null> {
-  // With `--test`, Node.js 20 cannot load a reporter that is written in TypeScript.
   const reporters =
     options.summaries === undefined
       ? ['--test', '--test-reporter=spec']
       : listReporterOptions(getSummaryPath(options.summaries, file));
   const runner = [...reporters, join(SCENARIOS, file)];
-  const command = [...within, process.execPath, '--import', 'tsx', ...runner];
+  const command = [...within, process.execPath, ...runner];
   if (interrupted) return 'The run was interrupted.';
   console.log(`\n== ${file}`);
   const { child, ended } = startTestFile(command, {

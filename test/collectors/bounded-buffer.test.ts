@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { createBoundedBuffer } from '../../src/collectors/bounded.ts';
 
-test('input within the limit is returned unchanged for any chunk size', () => {
-  fc.assert(
+test('input within the limit is returned unchanged for any chunk size', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.uint8Array({ maxLength: 5000 }), { maxLength: 20 }), (chunks) => {
       const all = Buffer.concat(chunks);
       const buffer = createBoundedBuffer(all.length);

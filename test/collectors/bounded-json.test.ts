@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parseBoundedJson } from '../../src/collectors/bounded.ts';
 
 const MAX_VALUES = 100_000;
 
-test('JSON within the limit gives the same result as JSON.parse', () => {
-  fc.assert(
+test('JSON within the limit gives the same result as JSON.parse', async () => {
+  await fc.assert(
     fc.property(fc.json(), (text) => {
       assert.deepEqual(parseBoundedJson(text, MAX_VALUES), {
         kind: 'json',
@@ -32,12 +32,12 @@ test('punctuation and escaped quotes inside a string do not count as values', ()
   }
 });
 
-test('JSON is accepted exactly up to the limit', () => {
+test('JSON is accepted exactly up to the limit', async () => {
   const count = (value: unknown): number =>
     typeof value === 'object' && value !== null
       ? Object.values(value).reduce((sum: number, entry) => sum + count(entry), 1)
       : 1;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.jsonValue(), (value) => {
       const maxValues = count(value);
       const text = JSON.stringify(value);

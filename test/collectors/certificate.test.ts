@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { readCertificate, watchCertificate } from '../../src/collectors/certificate.ts';
 
 const CHAIN = join(import.meta.dirname, '../fixtures/certificates/chain.pem');
@@ -76,7 +76,7 @@ test('any text is either parsed or rejected with a one-line error', async (t) =>
     fc.string(),
   );
   await fc.assert(
-    fc.asyncProperty(fc.array(pieces, { maxLength: 20 }), async (lines) => {
+    fc.property(fc.array(pieces, { maxLength: 20 }), async (lines) => {
       writeFileSync(path, lines.join('\n'));
       await readCertificate(path).then(
         ({ notAfter }) => assert.ok(!Number.isNaN(Date.parse(notAfter))),

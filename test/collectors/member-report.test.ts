@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import * as z from 'zod';
 import { readMemberReport } from '../../src/collectors/peer-report.ts';
 import type { MemberReport } from '../../src/model/evidence.ts';
@@ -186,20 +186,20 @@ test('the first release can parse the reports of this release', () => {
   assert.equal(SCHEMA_VERSION, 1);
 });
 
-test('arbitrary JSON is parsed or rejected without throwing', () => {
-  fc.assert(
+test('arbitrary JSON is parsed or rejected without throwing', async () => {
+  await fc.assert(
     fc.property(fc.jsonValue(), (value) => {
       assert.equal(readMemberReport(value).kind, 'none');
     }),
   );
 });
 
-test('arbitrary field values yield a well-formed report', () => {
+test('arbitrary field values yield a well-formed report', async () => {
   const anyReport = fc.dictionary(
     fc.constantFrom(...Object.keys(createLeaderReport())),
     fc.oneof(fc.jsonValue(), fc.constantFrom('leader', 'healthy', true, [], [{}])),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(anyReport, fc.nat(3), (fields, schemaVersion) => {
       const read = readMemberReport({ ...fields, schemaVersion });
       if (read.kind !== 'report') return assert.equal(read.kind, 'not-understood');

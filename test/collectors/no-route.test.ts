@@ -13,7 +13,7 @@ for (const [setUp, reason] of [
   ['ip route add unreachable 192.0.2.0/24', 'EHOSTUNREACH'],
 ]) {
   test(`${reason} is reported as a missing route`, { skip: SKIP_WITHOUT_UNSHARE }, () => {
-    const node = [process.execPath, '--import', 'tsx', '--input-type=module', '--eval', REQUEST];
+    const node = [process.execPath, '--input-type=module', '--eval', REQUEST];
     const args = [...UNSHARE_ARGS, 'sh', '-c', `${setUp} && exec "$@"`, 'sh', ...node];
     const output = execFileSync('unshare', args, { encoding: 'utf8' });
     assert.deepEqual(JSON.parse(output), { kind: 'no-route', reason });

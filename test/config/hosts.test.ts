@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parseHost, parseListenAddress, toCanonicalAddress } from '../../src/config/hosts.ts';
 import { UsageError } from '../../src/config/usage-error.ts';
 
@@ -28,8 +28,8 @@ test('rejects nonstandard address forms', () => {
   }
 });
 
-test('canonicalizing an address is idempotent', () => {
-  fc.assert(
+test('canonicalizing an address is idempotent', async () => {
+  await fc.assert(
     fc.property(fc.oneof(fc.ipV4(), fc.ipV6()), (text) => {
       const address = toCanonicalAddress(text);
       assert.ok(address !== null);
@@ -91,8 +91,8 @@ for (const [text, message] of [
   });
 }
 
-test('any input gives either a host or a printable one-line error', () => {
-  fc.assert(
+test('any input gives either a host or a printable one-line error', async () => {
+  await fc.assert(
     fc.property(fc.oneof(fc.string(), fc.string({ unit: 'binary' }), fc.domain()), (text) => {
       try {
         assert.ok(parseHost(text).name !== '');

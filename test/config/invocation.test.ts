@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { SERVE_AND_SCAN_OPTIONS } from '../../src/config/options.ts';
 import { hasEnvoyAdmin } from '../../src/config/settings.ts';
 import { MESH_KINDS } from '../../src/model/link.ts';
@@ -356,7 +356,7 @@ test('never throws for arbitrary arguments, variables or files', async () => {
     name.map((flag) => `QUORUM_PROBE_${flag.toUpperCase().replaceAll('-', '_')}`),
   );
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(word, { maxLength: 6 }),
       fc.dictionary(variable, fc.string(), { maxKeys: 3 }),
       fc.oneof(fc.string(), fc.json()),

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parsePodIdentity } from '../../src/config/ensemble.ts';
 import { isLocalPodService } from '../../src/model/names.ts';
 
@@ -60,13 +60,13 @@ test('ignores hostAliases entries', () => {
   );
 });
 
-test('any hosts file gives either no identity or valid host names', () => {
+test('any hosts file gives either no identity or valid host names', async () => {
   const line = fc.oneof(
     fc.constantFrom(...HOSTS.split('\n')),
     fc.string({ unit: 'binary', maxLength: 60 }),
     fc.tuple(fc.ipV4(), fc.domain(), fc.string()).map((fields) => fields.join('\t')),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(line, { maxLength: 12 }), (lines) => {
       const text = ['# Kubernetes-managed hosts file.', ...lines].join('\n');
       const identity = parsePodIdentity(text, 'nr-0');

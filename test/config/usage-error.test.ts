@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   computeEditDistance,
   findClosestMatch,
@@ -17,9 +17,9 @@ test('insertions, deletions, replacements and swaps each count as one edit', () 
   assert.equal(computeEditDistance('', 'abc'), 3);
 });
 
-test('the edit distance is symmetric and at most the length of the longer word', () => {
+test('the edit distance is symmetric and at most the length of the longer word', async () => {
   const word = fc.string({ maxLength: 12 });
-  fc.assert(
+  await fc.assert(
     fc.property(word, word, (a, b) => {
       assert.equal(computeEditDistance(a, b), computeEditDistance(b, a));
       assert.ok(computeEditDistance(a, b) <= Math.max(a.length, b.length));

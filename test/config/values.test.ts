@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { UsageError } from '../../src/config/usage-error.ts';
 import {
   createDurationOptionType,
@@ -22,8 +22,8 @@ test('durations are read in milliseconds, seconds and minutes', () => {
   assert.equal(anyDuration.parse(' 5s '), 5000);
 });
 
-test('parses any whole number of milliseconds exactly', () => {
-  fc.assert(
+test('parses any whole number of milliseconds exactly', async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 0, max: 3_600_000 }), (ms) => {
       assert.equal(anyDuration.parse(`${ms}ms`), ms);
       assert.ok(Math.abs(anyDuration.parse(`${ms / 1000}s`) - ms) < 1e-6);
@@ -31,7 +31,7 @@ test('parses any whole number of milliseconds exactly', () => {
   );
 });
 
-test('throws a UsageError for an invalid duration', () => {
+test('throws a UsageError for an invalid duration', async () => {
   for (const text of [
     '',
     '5',
@@ -48,7 +48,7 @@ test('throws a UsageError for an invalid duration', () => {
   ]) {
     assert.throws(() => anyDuration.parse(text), UsageError, text);
   }
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string(), (text) => {
       try {
         assert.ok(Number.isFinite(anyDuration.parse(text)));

@@ -39,7 +39,6 @@ export function buildAgentArguments(options: AgentOptions): string[] {
   const { program, addresses, ports, watched } = options;
   return [
     ...IMAGE_FLAGS,
-    ...(program.endsWith('.ts') ? ['--import', 'tsx'] : []),
     program,
     'serve',
     '--profile=zookeeper',

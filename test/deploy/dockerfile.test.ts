@@ -55,7 +55,7 @@ test('the documented build command matches the package version and the base imag
   }
 });
 
-test('the Node.js releases that the README names are those of image, package and CI', () => {
+test('the Node.js release that the README names is that of image, package and CI', () => {
   const { engines } = z
     .looseObject({ engines: z.object({ node: z.string() }) })
     .parse(JSON.parse(readFileSync(join(repository, 'package.json'), 'utf8')));
@@ -64,12 +64,8 @@ test('the Node.js releases that the README names are those of image, package and
   const [, image = ''] = /nodejs(\d+)-/.exec(dockerfile) ?? [];
   const [, builder = ''] = /library\/node:(\d+)-/.exec(dockerfile) ?? [];
   const [, tested = ''] = /library\/node:(\d+)-/.exec(workflow) ?? [];
-  assert.equal(image, builder);
-  assert.ok(readme.includes(`The image ships Node.js ${image}.`), image);
-  assert.ok(readme.includes(`and ${image} are supported`), image);
-  const oldest = engines.node.match(/\d+\.\d+/g) ?? [];
-  assert.ok(readme.includes(`${oldest.join(' and ')} also work`), engines.node);
-  assert.ok(readme.includes(`${tested} is tested`), tested);
+  assert.deepEqual([builder, tested, engines.node], [image, image, `>=${image}`]);
+  assert.ok(readme.includes(`[Node.js ${image}]`), image);
 });
 
 test('the default kubectl is the one that Dependabot updates', () => {

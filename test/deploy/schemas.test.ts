@@ -91,14 +91,6 @@ test('the schemas refuse a field of the wrong type', () => {
   assert.throws(() => validate([{ ...service, spec: { publishNotReadyAddresses: 'true' } }]));
 });
 
-/**
- * The published types of the operator gain `keep_firing_for` in version 5 of their package, which
- * needs Node.js 22. promtool checks that field in the same rules.
- */
-function omitNewerFields(key: string, value: unknown): unknown {
-  return key === 'keep_firing_for' ? undefined : value;
-}
-
 /** Type-checks each manifest as a literal of its published type and returns the errors. */
 function unknownFields(manifests: readonly Manifest[]): string {
   const folder = mkdtempSync(join(tmpdir(), 'quorum-probe-types-'));
@@ -110,7 +102,7 @@ function unknownFields(manifests: readonly Manifest[]): string {
     );
     const literals = manifests.map(
       (manifest, index) =>
-        `export const m${index}: I${manifest.kind} = ${JSON.stringify(manifest, omitNewerFields)};`,
+        `export const m${index}: I${manifest.kind} = ${JSON.stringify(manifest)};`,
     );
     writeFileSync(join(folder, 'manifests.ts'), [...imports, ...literals].join('\n'));
     const options = { strict: true, noEmit: true, skipLibCheck: true, types: [] };

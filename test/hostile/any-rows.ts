@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Profile } from '../../src/model/profile.ts';
 import { type Socket, TCP_STATES } from '../../src/model/socket.ts';
 import { APP, PROXY } from '../links/rows.ts';

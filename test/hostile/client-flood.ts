@@ -24,11 +24,9 @@ export async function startClientFlood(
     reads ? 'reads' : 'unread',
     JSON.stringify(drips),
   ];
-  const child = spawn(
-    process.execPath,
-    ['--import', 'tsx', script, ...args.map((arg) => `${arg}`)],
-    { stdio: ['ignore', 'pipe', 'inherit'] },
-  );
+  const child = spawn(process.execPath, [script, ...args.map((arg) => `${arg}`)], {
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
   t.after(() => child.kill('SIGKILL'));
   await once(child.stdout, 'data');
 }

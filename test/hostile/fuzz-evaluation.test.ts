@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { createMetricsRenderer, METRICS } from '../../src/http/metrics.ts';
 import { EMPTY_ENSEMBLE_HISTORY, recordEnsemble } from '../../src/http/page/ensemble-history.ts';
 import { renderPage } from '../../src/http/page/render.ts';
@@ -114,7 +114,7 @@ interface Campaign {
 }
 
 /** Evaluates sequences of random scans and passes every report to `check`. */
-function fuzzScans(profile: Profile, runs: number, check: (campaign: Campaign) => void): void {
+async function fuzzScans(profile: Profile, runs: number, check: (campaign: Campaign) => void) {
   const step = fc.record({
     rows: anyRows(profile, 14),
     afterMs: fc.constantFrom(200, 1_000, 5_000, 15_000),
@@ -139,7 +139,7 @@ function fuzzScans(profile: Profile, runs: number, check: (campaign: Campaign) =
     persistMs: fc.constantFrom(0, 10_000),
     bootstrap: fc.boolean(),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(settings, fc.array(step, { minLength: 1, maxLength: 7 }), (given, steps) => {
       const scans = startScans({ ...given, profile });
       let nowMs = 100_000;
@@ -221,8 +221,8 @@ async function assertMetrics({ report, profile }: Campaign): Promise<void> {
 }
 
 for (const profile of PROFILES.values()) {
-  test(`${profile.name}: arbitrary input yields a complete and consistent report`, () => {
-    fuzzScans(profile, 250, (one) => {
+  test(`${profile.name}: arbitrary input yields a complete and consistent report`, async () => {
+    await fuzzScans(profile, 250, (one) => {
       assertConsistent(one);
       // Validate the report after a JSON round trip, because clients receive it in that form.
       reportSchema.parse(JSON.parse(JSON.stringify(one.report)));
@@ -231,7 +231,7 @@ for (const profile of PROFILES.values()) {
 
   test(`${profile.name}: page and metrics of any report are well-formed`, async () => {
     const some: Campaign[] = [];
-    fuzzScans(profile, 40, (one) => {
+    await fuzzScans(profile, 40, (one) => {
       assertPage(one);
       some.push(one);
     });

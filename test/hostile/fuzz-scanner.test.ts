@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { MESH_DETECTION_PORTS, MESH_REDIRECT_PORTS } from '../../src/links/mesh.ts';
 import type { SocketTable } from '../../src/model/socket.ts';
 import { zookeeper } from '../../src/profiles/zookeeper.ts';
@@ -50,9 +50,9 @@ function pieces(text: string, sizes: readonly number[]): Uint8Array[] {
   return [...cut, bytes.subarray(from)];
 }
 
-test('the scanner agrees with the reference parser for any chunk size', () => {
+test('the scanner agrees with the reference parser for any chunk size', async () => {
   const sizes = fc.array(fc.integer({ min: 1, max: 300 }), { maxLength: 30 });
-  fc.assert(
+  await fc.assert(
     fc.property(files, sizes, (texts, cuts) => {
       assertSame(scan(texts.map((text) => [Buffer.from(text)])), texts);
       assertSame(scan(texts.map((text) => pieces(text, cuts))), texts);
@@ -61,8 +61,8 @@ test('the scanner agrees with the reference parser for any chunk size', () => {
   );
 });
 
-test('a table split at any byte gives the same result', () => {
-  fc.assert(
+test('a table split at any byte gives the same result', async () => {
+  await fc.assert(
     fc.property(files, (texts) => {
       const longest = Math.max(...texts.map((text) => text.length));
       for (let at = 0; at <= longest; at += 1) {
@@ -73,8 +73,8 @@ test('a table split at any byte gives the same result', () => {
   );
 });
 
-test('a table that is truncated at any byte yields no invented socket', () => {
-  fc.assert(
+test('a table that is truncated at any byte yields no invented socket', async () => {
+  await fc.assert(
     fc.property(files, (texts) => {
       const whole = new Set(referenceTable(texts, WATCHED).connections.map(ends));
       for (const text of texts) {
@@ -88,9 +88,9 @@ test('a table that is truncated at any byte yields no invented socket', () => {
   );
 });
 
-test('random bytes are counted as malformed without throwing', () => {
+test('random bytes are counted as malformed without throwing', async () => {
   const change = fc.record({ at: fc.nat(5_000), byte: fc.oneof(fc.nat(255), fc.constant(0x0a)) });
-  fc.assert(
+  await fc.assert(
     fc.property(files, fc.array(change, { minLength: 1, maxLength: 5 }), (texts, changes) => {
       const bytes = Buffer.from(texts.join(''));
       for (const { at, byte } of changes) bytes[at % bytes.length] = byte;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { stringify } from 'yaml';
 import { parseSocketToolOutput } from '../../src/cli/listings/listing.ts';
 import { parseBoundedJson } from '../../src/collectors/bounded.ts';
@@ -153,8 +153,8 @@ const READERS: readonly {
 ];
 
 for (const { of, text, read, runs } of READERS) {
-  test(`arbitrary text in ${of} is parsed quickly or rejected with a usage error`, () => {
-    fc.assert(
+  test(`arbitrary text in ${of} is parsed quickly or rejected with a usage error`, async () => {
+    await fc.assert(
       fc.property(damaged(text), (foreign) => {
         const beganMs = performance.now();
         try {

@@ -29,8 +29,6 @@ test('a silent DNS server does not delay the shutdown', isRoot, (t) => {
   );
   assert.equal(stderr, '');
   const { code, signal, tookMs } = JSON.parse(stdout);
-  // Before Node.js 22.15, only a signal can end a process that has a pending DNS lookup.
-  if ('execve' in process) assert.deepEqual([code, signal], [0, null]);
-  else assert.ok(code === 0 || signal === 'SIGKILL', stdout);
+  assert.deepEqual([code, signal], [0, null]);
   assert.ok(tookMs < 8_000, `${tookMs} ms`);
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { formatHealthText } from '../../src/http/health.ts';
 import { CHECK_STATUSES } from '../../src/model/vocabulary.ts';
 import { formatPrimaryFinding } from '../../src/problems/finding-groups.ts';
@@ -8,9 +8,9 @@ import { createCheck, createFinding } from './sample-report.ts';
 
 const MARKS = { pass: '+', warn: '+', fail: '-', unknown: '?' } as const;
 
-test('reasons, findings and query parameters cannot add lines to the response', () => {
+test('reasons, findings and query parameters cannot add lines to the response', async () => {
   const text = fc.string({ unit: 'binary' });
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.constantFrom(...CHECK_STATUSES),
       fc.boolean(),

@@ -1,5 +1,5 @@
 /**
- * Usage, as root: `node --import tsx test/lab/record-heartbeats.ts FILE`. Records when a real
+ * Usage, as root: `node test/lab/record-heartbeats.ts FILE`. Records when a real
  * follower last received data from its leader: while idle, under load, and while the leader is
  * paused. Each reading is the time of the scan and the time of the last data, in milliseconds.
  */

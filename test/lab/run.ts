@@ -64,7 +64,7 @@ async function runFile(name: string): Promise<FileResult> {
   const outcomes = join(results, name);
   const summaryPath = getSummaryPath(options.summaries ?? results, name);
   for (const file of [outcomes, summaryPath]) rmSync(file, { force: true });
-  const argv = ['--import', 'tsx', ...listReporterOptions(summaryPath), join(SCENARIOS, name)];
+  const argv = [...listReporterOptions(summaryPath), join(SCENARIOS, name)];
   const startedMs = performance.now();
   const { child, ended } = startTestFile([...isolationPrefix, process.execPath, ...argv], {
     ...Object.fromEntries(passedOn),

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { DETECTION_RULES } from '../../src/cli/profiles/detection-rules.ts';
 import { listConfigurablePorts } from '../../src/model/profile.ts';
 import type { Owner } from '../../src/model/socket.ts';
@@ -148,11 +148,11 @@ test('a port with an unknown owner counts for every owner, in any order', () => 
   assert.deepEqual(detectSystemFromListeningPorts([rows.toReversed()]), found);
 });
 
-test('a detected system always has a matching signature, regardless of row order', () => {
+test('a detected system always has a matching signature, regardless of row order', async () => {
   const port = fc.constantFrom(...KNOWN_SYSTEM_PORTS, 22, 15_021);
   const owner = fc.constantFrom<Owner>(SERVER, OTHER, { kind: 'unknown' });
   const row = fc.record({ local: fc.record({ address: fc.constant('*'), port }), owner });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(row, { maxLength: 12 }), (rows) => {
       const found = detectSystemFromListeningPorts([rows]);
       assert.deepEqual(detectSystemFromListeningPorts([[...rows].reverse()]), found);

@@ -7,7 +7,7 @@ import { getSummaryPath, listReporterOptions } from '../runner/summary.ts';
 import { run } from '../support/programs.ts';
 import { type Check, judgeByExitCode, judgeTestFile } from './check.ts';
 
-const NODE = [process.execPath, '--import', 'tsx'];
+const NODE = [process.execPath];
 /** The soak exits with this code if the machine lacks something, and names that in its last line. */
 const SOAK_OBSTACLE = 2;
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { IDLE_OUTAGE_TIMER, isOutage, updateOutageTimer } from '../../src/quorum/outage-timer.ts';
 
 /** Plays periods that alternate between failing and working, and lists the seconds at which the result changes. */
@@ -64,9 +64,9 @@ for (const [history, periods, changes] of [
   });
 }
 
-test('any failures that fill more than half of three minutes are an outage by then', () => {
+test('any failures that fill more than half of three minutes are an outage by then', async () => {
   const periods = fc.array(fc.integer({ min: 1, max: 100 }), { minLength: 1, maxLength: 30 });
-  fc.assert(
+  await fc.assert(
     fc.property(periods, (periodsSeconds) => {
       const states = periodsSeconds.flatMap((seconds, at) => Array(seconds).fill(at % 2 === 0));
       const [outageSecond = Infinity] = listChanges([...periodsSeconds, 1]);

@@ -82,7 +82,7 @@ export async function readCapturedTable(root: string, profile: Profile): Promise
     {
       sliceMs: 4,
       clock: () => performance.now(),
-      pause: () => new Promise(setImmediate),
+      pause: () => new Promise((resolve) => setImmediate(resolve)),
       meter: createCpuMeter(),
     },
   );

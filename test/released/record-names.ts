@@ -1,5 +1,5 @@
 /**
- * Usage: `node --import tsx test/released/record-names.ts [FOLDER]`. Replaces names.yaml with the names of the
+ * Usage: `node test/released/record-names.ts [FOLDER]`. Replaces names.yaml with the names of the
  * release that `npm ci` has built in FOLDER, which is this checkout by default.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';

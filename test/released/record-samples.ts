@@ -1,4 +1,4 @@
-/** Usage: `node --import tsx test/released/record-samples.ts`. Adds the files of this checkout's release to the archive. */
+/** Usage: `node test/released/record-samples.ts`. Adds the files of this checkout's release to the archive. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -54,7 +54,7 @@ function scan(capture: string, ...args: readonly string[]): string {
 test("the archive has samples of the package's version", () => {
   assert.ok(
     SAMPLES.some(([release]) => release === readPackageVersion()),
-    'Run "node --import tsx test/released/record-samples.ts".',
+    'Run "node test/released/record-samples.ts".',
   );
 });
 

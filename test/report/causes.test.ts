@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { EMPTY_TRANSITION_HISTORY, recordHealthTransitions } from '../../src/agent/transitions.ts';
 import type { Report } from '../../src/model/report.ts';
 import { createServerStatus, type ServerStatus } from '../../src/model/server-status.ts';
@@ -330,7 +330,7 @@ test('a firewall is suspected if sidecars that used to respond refuse connection
   assert.doesNotMatch(explain(null), /firewall/);
 });
 
-test('the findings explain every unready member and agree with the responses of its peers', () => {
+test('the findings explain every unready member and agree with the responses of its peers', async () => {
   const index = fc.nat(2);
   const scenarios = fc.record({
     conditions: fc.array(fc.constantFrom('healthy', 'healthy', 'dead', 'looking', 'not-serving'), {
@@ -339,7 +339,7 @@ test('the findings explain every unready member and agree with the responses of 
     }),
     stalls: fc.array(fc.tuple(index, index), { maxLength: 2 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(scenarios, index, (scenario, self) => {
       const { report } = simulate(scenario)(self);
       const { first } = groupFindingsByCause(report.findings);

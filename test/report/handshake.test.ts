@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Report } from '../../src/model/report.ts';
 import type { ShortLivedConnection, Socket } from '../../src/model/socket.ts';
 import { etcd } from '../../src/profiles/etcd.ts';
@@ -141,7 +141,7 @@ test('handshake-fails is reported on the peer port of etcd', () => {
   assert.ok(hasHandshakeFinding(report), listCodes(report).join());
 });
 
-test('handshake-fails is never reported for a healthy follower or without a member list', () => {
+test('handshake-fails is never reported for a healthy follower or without a member list', async () => {
   const learner = [...LOOKING, row(`${POD}:40000`, `${OTHER}:2888`)];
   const one = fc.record({
     goneMs: fc.integer({ min: 0, max: 10_000 }),
@@ -149,7 +149,7 @@ test('handshake-fails is never reported for a healthy follower or without a memb
     port: fc.constantFrom(2181, 2888, 3888),
     isInbound: fc.boolean(),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(one, { maxLength: 80 }), (all) => {
       const brief = all.flatMap(({ goneMs, peer, port, isInbound }) =>
         isInbound ? createInbound([goneMs], peer) : createOutbound([goneMs], peer, port),

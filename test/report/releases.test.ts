@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { readMemberReport } from '../../src/collectors/peer-report.ts';
 import { formatEnsembleTable } from '../../src/commands/shared/ensemble-table.ts';
 import type { EnsembleTopology, EnsembleView } from '../../src/model/ensemble.ts';
@@ -191,7 +191,7 @@ test('a report with another schema version never causes a finding', async () => 
     fc.constantFrom(...Object.keys(learner)),
     fc.oneof(fc.jsonValue(), fc.constantFrom('leader', 'healthy', [], [{ name: 'x' }])),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(changes, fc.integer({ min: 2, max: 9 }), (changed, schemaVersion) => {
       const report = { ...learner, ...changed, at: learner.at, schemaVersion };
       const { view, codes } = evaluateWithPeers(own, new Map([['10.96.6.11', report]]));

@@ -11,7 +11,15 @@ import {
 
 function buildFailure(failureType: string, cause: Error, nesting = 1): TestFailure {
   const error = Object.assign(new Error('failed'), { failureType, cause });
-  return { name: 'a test', nesting, testNumber: 1, details: { duration_ms: 1, error } };
+  return {
+    name: 'a test',
+    nesting,
+    testNumber: 1,
+    parentId: 0,
+    testId: 1,
+    tags: [],
+    details: { duration_ms: 1, error },
+  };
 }
 
 const LATE = buildFailure('testCodeFailure', new TimingError('too slow'));

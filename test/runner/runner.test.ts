@@ -100,7 +100,16 @@ test('files that share a process have no hook that would run for the tests of an
   }
 });
 
-const place = { nesting: 0, testNumber: 1, file: 'a.test.ts', line: 1, column: 1 };
+const place = {
+  nesting: 0,
+  parentId: 0,
+  testId: 1,
+  tags: [],
+  testNumber: 1,
+  file: 'a.test.ts',
+  line: 1,
+  column: 1,
+};
 
 function started(name: string): TestEvent {
   return { type: 'test:start', data: { ...place, name } };

@@ -27,10 +27,7 @@ export type ViolationKind = keyof typeof VIOLATION_KINDS;
 
 /** The situations in which the hold may approve a harmful stop, because no delay would help. */
 export type ReleaseKind =
-  | 'at-most-two-voters'
-  | 'indispensable-member'
-  | 'no-quorum-for-long'
-  | 'statefulset-deleted';
+  'at-most-two-voters' | 'indispensable-member' | 'no-quorum-for-long' | 'statefulset-deleted';
 
 /** The oracle's opinion of one step. */
 export type Verdict =

@@ -15,7 +15,6 @@ import {
   type MemoryCgroup,
   openMemoryCgroup,
 } from '../bench/memory-cgroup.ts';
-import { imageMajor, nodeRelease } from '../bench/node-release.ts';
 import { AGENT_PORT } from '../lab/harness/agent.ts';
 import { createEnsemble, type Ensemble, startTogether } from '../lab/harness/ensemble.ts';
 import { startInFabric } from '../lab/harness/fabric-program.ts';
@@ -48,8 +47,7 @@ if (obstacle) {
 process.exit();
 
 async function soak(forMs: number, json: string | undefined): Promise<number> {
-  const release = await nodeRelease(imageMajor());
-  const node = await freshNode(release.path);
+  const node = await freshNode(process.execPath);
   // The script is copied because the agent's user may be unable to read the checkout.
   const preload = join(dirname(node.path), 'live-heap.mjs');
   copyFileSync(LIVE_HEAP, preload);
@@ -66,7 +64,7 @@ async function soak(forMs: number, json: string | undefined): Promise<number> {
     await waitUntilSettled(ensemble);
     // Results are saved after each sample, in case the run is interrupted.
     const keep = (soFar: Partial<Watched>): void => {
-      const figures = { node: release.name, flags: IMAGE_FLAGS, ...soFar };
+      const figures = { node: process.version, flags: IMAGE_FLAGS, ...soFar };
       if (json !== undefined) writeFileSync(json, `${JSON.stringify(figures, null, 1)}\n`);
     };
     const watched = await watch({ ensemble, cgroup, forMs, keep });
@@ -74,7 +72,7 @@ async function soak(forMs: number, json: string | undefined): Promise<number> {
     const faults = listSoakFailures(samples, counts);
     keep(watched);
     printLine(
-      `${release.name}, \`${IMAGE_FLAGS.join(' ')}\`, a limit of ${CONTAINER_LIMIT_MIB} MiB, ${forMs / 60_000} minutes.`,
+      `Node.js ${process.version}, \`${IMAGE_FLAGS.join(' ')}\`, a limit of ${CONTAINER_LIMIT_MIB} MiB, ${forMs / 60_000} minutes.`,
     );
     printLine(
       `${counts.probes} probes, the slowest answered in ${counts.slowestProbeMs.toFixed(0)} ms; ${counts.scrapes} scrapes; ${counts.answers} requests of other paths; ${counts.streams} streams; peers killed and restarted ${restarts} times.`,

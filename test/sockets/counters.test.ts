@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   parseInterfaceCounters,
   parseKernelTcpCounters,
@@ -72,8 +72,8 @@ test('interface counters are parsed with or without a space after the colon', ()
   });
 });
 
-test('arbitrary text never makes the counter parsers throw', () => {
-  fc.assert(
+test('arbitrary text never makes the counter parsers throw', async () => {
+  await fc.assert(
     fc.property(fc.string(), fc.string(), (one, other) => {
       parseKernelTcpCounters(`Tcp: ${one}\nTcp: ${other}`, `TcpExt: ${one}\nTcpExt: ${other}`);
       parseSocketsInUse(one, 'TCP');

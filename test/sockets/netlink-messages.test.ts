@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Socket } from '../../src/model/socket.ts';
 import { TCP_STATES } from '../../src/model/socket.ts';
 import {
@@ -70,8 +70,8 @@ const socket: fc.Arbitrary<Socket> = fc
     accepted: uid !== null,
   }));
 
-test('sockets survive encoding and parsing in both byte orders', () => {
-  fc.assert(
+test('sockets survive encoding and parsing in both byte orders', async () => {
+  await fc.assert(
     fc.property(fc.array(socket, { maxLength: 8 }), fc.boolean(), (sockets, littleEndian) => {
       const writing = { littleEndian, sequence: SEQUENCE };
       const bytes = Buffer.concat([
@@ -99,7 +99,7 @@ const PIECES = recorded.exchanges.flatMap(({ pieces }) =>
   pieces.map((piece) => Buffer.from(piece, 'base64')),
 );
 
-test('arbitrary bytes never make the reader throw or invent rows', () => {
+test('arbitrary bytes never make the reader throw or invent rows', async () => {
   const mutated = fc
     .tuple(
       fc.constantFrom(...PIECES),
@@ -112,7 +112,7 @@ test('arbitrary bytes never make the reader throw or invent rows', () => {
       return bytes.subarray(0, cut % (bytes.length + 1));
     });
   const bytes = fc.oneof(mutated, fc.uint8Array({ maxLength: 600 }));
-  fc.assert(
+  await fc.assert(
     fc.property(bytes, fc.boolean(), (piece, littleEndian) => {
       const sequence = piece.length < 12 ? 0 : Buffer.from(piece).readUInt32LE(8);
       const taken = read(piece, littleEndian, sequence);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as pause } from 'node:timers/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { SocketTable } from '../../src/model/socket.ts';
 import type { NetlinkSocket } from '../../src/sockets/netlink.ts';
 import { createNetlinkSocketTableReader } from '../../src/sockets/netlink-table.ts';
@@ -95,7 +95,7 @@ test('arbitrary kernel responses yield a table or a handled error', async () => 
   const change = fc.tuple(fc.nat(), fc.nat(), fc.nat(255));
   const changes = fc.array(change, { minLength: 1, maxLength: 6 });
   await fc.assert(
-    fc.asyncProperty(changes, async (changed) => {
+    fc.property(changes, async (changed) => {
       const exchanges = recorded.exchanges.map(({ request, pieces }) => ({
         request,
         pieces: [...pieces],

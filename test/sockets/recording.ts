@@ -57,7 +57,7 @@ export function replay(exchanges: readonly Exchange[], requests: Buffer[] = []):
 
 /** Replaces the sequence number of every message in a chunk. */
 function replaceSequence(piece: Buffer, sequence: number): Buffer {
-  for (let at = 0; at + 16 <= piece.length; ) {
+  for (let at = 0; at + 16 <= piece.length;) {
     piece.writeUInt32LE(sequence, at + 8);
     at += Math.max(16, Math.ceil(piece.readUInt32LE(at) / 4) * 4);
   }

@@ -48,7 +48,7 @@ async function waitForStableState(
   step: string,
   isWanted: (answer: ComparableReport) => boolean,
 ): Promise<void> {
-  for (let before = ''; ; ) {
+  for (let before = ''; ;) {
     const answers = await Promise.all(agents.map(({ url }) => ask(url)));
     const text = JSON.stringify(answers);
     if (text === before && answers.every((one) => one !== null && isWanted(one))) {

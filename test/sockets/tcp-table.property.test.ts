@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import ipaddr from 'ipaddr.js';
 import {
   type Endpoint,
@@ -71,8 +71,8 @@ const connection: fc.Arbitrary<Socket> = fc
 
 const connections = fc.uniqueArray(connection, { maxLength: 12, selector: formatFourTuple });
 
-test('valid rows are read back as they were printed', () => {
-  fc.assert(
+test('valid rows are read back as they were printed', async () => {
+  await fc.assert(
     fc.property(connections, fc.nat({ max: 2_000_000 }), (rows, slot) => {
       const text = rows.map((one, at) => rowText(one, { slot: slot + at })).join('');
       const table = scan([Buffer.from(HEADER + text)]);
@@ -83,8 +83,8 @@ test('valid rows are read back as they were printed', () => {
   );
 });
 
-test('chunk boundaries do not affect the result', () => {
-  fc.assert(
+test('chunk boundaries do not affect the result', async () => {
+  await fc.assert(
     fc.property(connections, fc.array(fc.integer({ min: 1, max: 400 })), (rows, sizes) => {
       const bytes = Buffer.from(fileText(rows.map((one) => ({ ...one }))));
       const pieces: Buffer[] = [];
@@ -101,8 +101,8 @@ test('chunk boundaries do not affect the result', () => {
 const LINK = row('10.96.8.10:48836', '10.96.8.11:3888');
 const MARK = 0x0a;
 
-test('arbitrary bytes neither crash the scanner nor hide the rows that follow', () => {
-  fc.assert(
+test('arbitrary bytes neither crash the scanner nor hide the rows that follow', async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.uint8Array({ maxLength: 700 }), { maxLength: 5 }),
       fc.constantFrom(...(['tcp', 'tcp6'] as const)),
@@ -115,8 +115,8 @@ test('arbitrary bytes neither crash the scanner nor hide the rows that follow', 
   );
 });
 
-test('a valid row with any one byte changed is read or refused, and its neighbours are read', () => {
-  fc.assert(
+test('a valid row with any one byte changed is read or refused, and its neighbours are read', async () => {
+  await fc.assert(
     fc.property(connection, fc.nat(), fc.integer({ min: 0, max: 255 }), (one, at, byte) => {
       fc.pre(byte !== MARK && formatFourTuple(one) !== formatFourTuple(LINK));
       const text = Buffer.from(rowText(one, { family: getSocketFamily(one) }));

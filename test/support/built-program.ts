@@ -79,7 +79,7 @@ function compileInto(home: string): void {
   copyFileSync('package.json', join(draft, 'package.json'));
   mkdirSync(join(draft, 'deploy'));
   copyFileSync(RUNBOOK, join(draft, RUNBOOK));
-  const argv = ['--import', 'tsx', 'deploy/build.ts', join(draft, 'dist')];
+  const argv = ['deploy/build.ts', join(draft, 'dist')];
   const { status, stdout, stderr } = spawnSync(process.execPath, argv, { encoding: 'utf8' });
   assert.equal(status, 0, stdout + stderr);
   try {

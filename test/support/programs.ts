@@ -77,7 +77,7 @@ export function buildTestProgramArguments(file: string): string[] {
   const path = resolveTestPath(file);
   const bundles = new Map<string, string>(JSON.parse(process.env['QUORUM_TEST_BUNDLES'] ?? '[]'));
   const bundle = bundles.get(path);
-  return bundle === undefined ? ['--import', 'tsx', path] : [bundle];
+  return bundle === undefined ? [path] : [bundle];
 }
 
 /** Resolves when the parent closes standard input or exits. */

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 // CI uses a fixed seed so that its results are repeatable. Other runs try new inputs each time.
 if (process.env['CI'] === 'true') fc.configureGlobal({ seed: 1 });

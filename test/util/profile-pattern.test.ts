@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { createHttpAdapter } from '../../src/collectors/server/http.ts';
 import { etcd } from '../../src/profiles/etcd.ts';
 import { compileProfilePattern, PatternTimeoutError } from '../../src/util/profile-pattern.ts';
@@ -24,10 +24,10 @@ function isValid(source: string): boolean {
   }
 }
 
-test('a custom pattern matches the same texts as in JavaScript', () => {
+test('a custom pattern matches the same texts as in JavaScript', async () => {
   const sources = fc.string({ unit: fc.constantFrom(...TOKENS), maxLength: 5 }).filter(isValid);
   const texts = fc.array(fc.string({ unit: fc.constantFrom(...'aabzA1 \n\r\u00a0{]') }));
-  fc.assert(
+  await fc.assert(
     fc.property(sources, texts, fc.boolean(), (source, inputs, matchesWhole) => {
       const pattern = compileProfilePattern(source, { matchesWhole, isBuiltIn: false });
       const native = matchesWhole ? new RegExp(`^(?:${source})$`, 's') : new RegExp(source);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { formatHealthText } from '../../src/http/health.ts';
 import {
   applyStyle,
@@ -20,8 +20,8 @@ test('the filter escapes control characters, and keeps styles only if colour is 
   assert.match(escapeControlCharacters(`${CONTROLS}\u001b[8m`, { colour: true }), /^[ -~]+$/);
 });
 
-test('the filter does not change the value of a JSON document', () => {
-  fc.assert(
+test('the filter does not change the value of a JSON document', async () => {
+  await fc.assert(
     fc.property(fc.string({ unit: 'binary' }), (text) => {
       const value = text + CONTROLS;
       assert.equal(JSON.parse(escapeControlCharacters(JSON.stringify(value))), value);

@@ -1,12 +1,6 @@
 /** The tools whose lists of sockets `scan --input` can parse. */
 export type SocketToolName =
-  | 'netstat'
-  | 'bsd-netstat'
-  | 'windows-netstat'
-  | 'ss'
-  | 'lsof'
-  | 'proc'
-  | 'columns';
+  'netstat' | 'bsd-netstat' | 'windows-netstat' | 'ss' | 'lsof' | 'proc' | 'columns';
 
 /** Describes an output format that `scan --input` accepts, such as that of netstat or ss. */
 interface SupportedFormat {

@@ -55,7 +55,7 @@ async function peek(
 ): Promise<{ head: Buffer; chunks: AsyncIterable<Uint8Array> }> {
   const iterator = input[Symbol.asyncIterator]();
   const pieces: Uint8Array[] = [];
-  for (let bytes = 0; bytes < SAMPLE_BYTES; ) {
+  for (let bytes = 0; bytes < SAMPLE_BYTES;) {
     const next = await iterator.next();
     if (next.done) break;
     pieces.push(next.value);

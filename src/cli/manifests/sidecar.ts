@@ -12,12 +12,7 @@ import { CONTAINER_NAME } from '../kubernetes/pods.ts';
 import { type Resources, SIDECAR_RESOURCES } from './resources.ts';
 
 export type Json =
-  | string
-  | number
-  | boolean
-  | null
-  | readonly Json[]
-  | { readonly [key: string]: Json };
+  string | number | boolean | null | readonly Json[] | { readonly [key: string]: Json };
 export type JsonObject = { readonly [key: string]: Json };
 
 /**

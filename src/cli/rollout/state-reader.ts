@@ -115,7 +115,7 @@ export function createStateReader(
     };
     const built = buildRolloutState(inspection, context);
     const prefersOwn = claim !== undefined && (!claim.isSaved || built.record === null);
-    const state = prefersOwn ? { ...built, record: claim?.record ?? null } : built;
+    const state = prefersOwn ? { ...built, record: claim.record } : built;
     const standingObjections = updateObjections({
       collection: inspection.collection,
       sources: listSources(inspection),

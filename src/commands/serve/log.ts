@@ -1,6 +1,5 @@
-import { constants, fstatSync, openSync } from 'node:fs';
+import { constants, fstatSync, openSync, Utf8Stream } from 'node:fs';
 import { type Logger, pino, stdTimeFunctions } from 'pino';
-import sonic from 'sonic-boom';
 import type { Agent } from '../../agent/loop.ts';
 import { ABSENT_FINDING_CODE, type HealthTransitionHistory } from '../../agent/transitions.ts';
 import type { ServeCommandSettings } from '../../config/settings.ts';
@@ -80,15 +79,15 @@ export interface LogWriter {
 
 /**
  * Creates a non-blocking log writer that drops lines if its buffer is full. `onResume` receives the
- * number of dropped lines when writing becomes possible again. The writer uses the SonicBoom
- * library directly, because `pino.destination` blocks forever at exit if the pipe is full.
+ * number of dropped lines when writing becomes possible again. The writer does not use
+ * `pino.destination`, because that blocks forever at exit if the pipe is full.
  */
 export function createLogWriter(
   fd: number,
   maxBytes: number,
   onResume: (dropped: number) => void,
 ): LogWriter {
-  const output = new sonic.SonicBoom({
+  const output = new Utf8Stream({
     fd,
     sync: false,
     maxLength: maxBytes,

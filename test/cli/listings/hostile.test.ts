@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { explainUnsupportedInput } from '../../../src/cli/listings/formats.ts';
 import { PROFILES } from '../../../src/profiles/index.ts';
 import { computeHostCoverage } from './coverage-summary.ts';
@@ -56,7 +56,7 @@ test('500 kB of pathological input is parsed in under two seconds, as one line o
   }
 });
 
-test('arbitrary input never makes the parsers throw, for any profile', () => {
+test('arbitrary input never makes the parsers throw, for any profile', async () => {
   const words = fc.oneof(
     fc.constantFrom(...PIECES),
     fc.constantFrom(
@@ -72,7 +72,7 @@ test('arbitrary input never makes the parsers throw, for any profile', () => {
     fc.string({ unit: 'binary', maxLength: 8 }),
   );
   const text = fc.array(words, { maxLength: 80 }).map((parts) => parts.join(''));
-  fc.assert(
+  await fc.assert(
     fc.property(text, fc.constantFrom(...PROFILES.values()), (input, profile) => {
       computeHostCoverage(input, profile);
       for (const { local, remote } of read(input).sockets) {
@@ -81,5 +81,5 @@ test('arbitrary input never makes the parsers throw, for any profile', () => {
     }),
     { numRuns: 500 },
   );
-  fc.assert(fc.property(fc.uint8Array(), (bytes) => void legacyHookDecode(bytes)));
+  await fc.assert(fc.property(fc.uint8Array(), (bytes) => void legacyHookDecode(bytes)));
 });

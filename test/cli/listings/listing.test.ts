@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Socket } from '../../../src/model/socket.ts';
 import { read } from './reading.ts';
 
@@ -208,8 +208,8 @@ const address = fc.oneof(fc.ipV4(), fc.ipV6());
 const port = fc.integer({ min: 1, max: 65_535 });
 const endpoint = fc.record({ address, port });
 
-test('netstat and ss rows of any established socket parse to the same result', () => {
-  fc.assert(
+test('netstat and ss rows of any established socket parse to the same result', async () => {
+  await fc.assert(
     fc.property(endpoint, endpoint, fc.nat(), fc.nat(), (local, remote, rx, tx) => {
       const bracket = (text: string): string => (text.includes(':') ? `[${text}]` : text);
       const [fromNetstat] = read(
@@ -228,7 +228,7 @@ test('netstat and ss rows of any established socket parse to the same result', (
 /** The shortest text that can describe a socket: two endpoints and a state. */
 const SHORTEST_ROW = '*:* *:* ESTAB';
 
-test('arbitrary text never makes the parser throw or return an invalid port', () => {
+test('arbitrary text never makes the parser throw or return an invalid port', async () => {
   const pieces = fc.constantFrom(
     'tcp',
     'tcp6',
@@ -254,7 +254,7 @@ test('arbitrary text never makes the parser throw or return an invalid port', ()
     fc.string({ unit: 'binary' }),
     fc.array(pieces, { maxLength: 60 }).map((parts) => parts.join(' ')),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(text, (input) => {
       for (const socket of read(input).sockets) {
         assert.ok(socket.local.port <= 65_535 && socket.remote.port <= 65_535);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { detectBinaryFormat } from '../../../src/cli/listings/lines.ts';
 import type { Socket } from '../../../src/model/socket.ts';
 import { read } from './reading.ts';
@@ -85,10 +85,10 @@ test('detects archives, images and packet captures', () => {
   }
 });
 
-test('rows that a mailer wrapped between any of their columns are read', () => {
+test('rows that a mailer wrapped between any of their columns are read', async () => {
   const rows = LINES.slice(2, 6).map((line) => line.replace(/\s+7\/java$/, ''));
   const expected = read(rows.join('\n')).sockets.map(formatSocket);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer({ min: 45, max: 90 }), fc.boolean(), (width, quoted) => {
       const text = rows
         .map((row) => wrapLine(row, width))
@@ -108,8 +108,8 @@ function wrapLine(line: string, width: number): string {
   return `${line.slice(0, at).trimEnd()}\n${wrapLine(line.slice(at + 1).trimStart(), width)}`;
 }
 
-test('surrounding prose does not change the result', () => {
-  fc.assert(
+test('surrounding prose does not change the result', async () => {
+  await fc.assert(
     fc.property(
       fc.lorem({ mode: 'sentences' }),
       fc.lorem({ mode: 'sentences' }),

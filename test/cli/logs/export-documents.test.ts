@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { diagnoseLogFile } from '../../../src/cli/inspection/explain-log.ts';
 import { createChronologicalBuffer } from '../../../src/cli/logs/chronological.ts';
 import { createEntrySplitter } from '../../../src/cli/logs/export-formats.ts';
@@ -379,9 +379,9 @@ test('entries that are out of order after the buffer is full are reported', () =
   assert.deepEqual(reported, ['unsorted']);
 });
 
-test('the JSON parser agrees with JSON.parse, wherever the chunks end', () => {
+test('the JSON parser agrees with JSON.parse, wherever the chunks end', async () => {
   const values = fc.array(fc.jsonValue({ maxDepth: 4 }), { size: 'medium' });
-  fc.assert(
+  await fc.assert(
     fc.property(values, fc.integer({ min: 1, max: 40 }), (list, size) => {
       const text = JSON.stringify({ list });
       const parsed: string[] = [];

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Lexer } from 'yaml';
 import { checkInputSize, parseManifests } from '../../../src/cli/manifests/documents.ts';
 import { inject } from '../../../src/commands/inject/inject.ts';
@@ -65,14 +65,14 @@ test('all fixtures and examples are far below the size limit', () => {
   for (const [name, text] of FIXTURES) checkInputSize(text, name, HEAP_BYTES / 10);
 });
 
-test('the size error names the first line of the oversized document', () => {
+test('the size error names the first line of the oversized document', async () => {
   const before = [
     readFixture('zookeeper-chart.yaml'),
     'a: |\n  ---x\n  b\n',
     '# only this\n',
     '{"a": 1}\n',
   ];
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.constantFrom(...before), { maxLength: 4 }), (texts) => {
       const start = texts.map((text) => `---\n${text.replace(/^---\n/, '')}`).join('');
       const text = `${start}---\n${list(3000)}`;

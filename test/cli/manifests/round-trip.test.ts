@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parse, stringify } from 'yaml';
 import * as z from 'zod';
 import { FIXTURES, OPTION_SETS, readFixture, runInject } from './fixtures.ts';
@@ -220,8 +220,8 @@ const written = fc
     });
   });
 
-test('in any YAML or JSON style, injecting is idempotent and --remove restores every byte', () => {
-  fc.assert(
+test('in any YAML or JSON style, injecting is idempotent and --remove restores every byte', async () => {
+  await fc.assert(
     fc.property(
       written,
       fc.constantFrom(...OPTION_SETS),

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   amountsSchema,
   computeUsageMilliUnits,
@@ -240,8 +240,8 @@ test("a pod's usage includes init containers, native sidecars, pod-level resourc
     );
 });
 
-test('all notations of a quantity give the same amount', () => {
-  fc.assert(
+test('all notations of a quantity give the same amount', async () => {
+  await fc.assert(
     fc.property(fc.nat(100_000), (count) => {
       const units = count * 1024;
       for (const memory of [

@@ -97,7 +97,7 @@ export function createResponder(shell: Shell, page: string, observer: Observer):
 
   /** The responder does not pause between two diagnoses, so the advice must also be safe while a member starts. */
   async function followUntilDone(): Promise<'healthy' | 'stop'> {
-    for (const endMs = performance.now() + REPAIR_WITHIN_MS; performance.now() < endMs; ) {
+    for (const endMs = performance.now() + REPAIR_WITHIN_MS; performance.now() < endMs;) {
       const outcome = await followScreen();
       if (outcome === 'healthy') for (const line of deferred) await runCommand(line);
       if (outcome === 'healthy' || outcome === 'stop') return outcome;

@@ -60,13 +60,7 @@ function createNodeProvider(): Provider {
       return [];
     },
     async up(extras) {
-      const program = ['--import', 'tsx'];
-      const archives = await run(process.execPath, [
-        ...program,
-        script('images.ts'),
-        cacheFolder,
-        ...extras,
-      ]);
+      const archives = await run(process.execPath, [script('images.ts'), cacheFolder, ...extras]);
       await runWithOutput(
         'env',
         `QUORUM_CLUSTER_DUAL_STACK=${extras.includes('dual-stack') ? 1 : 0}`,
@@ -74,7 +68,7 @@ function createNodeProvider(): Provider {
         ...archives.split('\n').filter(Boolean),
       );
       for (const flags of [[], ['--rollout']])
-        await runWithOutput(process.execPath, ...program, script('load-probe.ts'), ...flags);
+        await runWithOutput(process.execPath, script('load-probe.ts'), ...flags);
       if (extras.includes('istio')) await runWithOutput(script('istio/install'));
     },
     down: () => runWithOutput(script('down')),

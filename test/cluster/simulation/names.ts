@@ -31,7 +31,7 @@ export function createNameServer(negativeTtlMs: number): NameServer {
 /** Updates a name's state in the same way as the probe's DNS poller. */
 export function updateAnswer(
   before: DnsAnswer | undefined,
-  response: ReturnType<NameServer['resolve']>,
+  response: DnsAnswer['kind'],
   atMs: number,
 ): DnsAnswer {
   const addresses = before?.addresses ?? [];

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   type InboundClusters,
   readConnectFailures,
@@ -138,8 +138,8 @@ test('an empty filtered response means no failures', () => {
   assert.deepEqual(readConnectFailures({}, [3888]), []);
 });
 
-test('arbitrary JSON never throws and is not mistaken for an empty dump', () => {
-  fc.assert(
+test('arbitrary JSON never throws and is not mistaken for an empty dump', async () => {
+  await fc.assert(
     fc.property(fc.jsonValue(), (value) => {
       readConnectFailures(value, [3888]);
       readInboundClusters({

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   type FilterChains,
   readInboundListeners,
@@ -145,8 +145,8 @@ test('unrelated listeners yield no chains', () => {
   assert.equal(readInboundChains(other), null);
 });
 
-test('arbitrary JSON never throws', () => {
-  fc.assert(
+test('arbitrary JSON never throws', async () => {
+  await fc.assert(
     fc.property(fc.jsonValue(), (value) => {
       const listener = { name: 'virtualInbound', filter_chains: [value] };
       const chains = readInboundChains({ configs: [value, { active_state: { listener } }] });

@@ -17,7 +17,7 @@ async function startServer(t: TestContext, config: string | null, limitsMs = [4_
   const server = { srvr: LEADER, config, errorCode: 0, reads: 0, sessions: 0 };
   const [minMs = 0, maxMs = 0] = limitsMs;
   const port = await serveTcp(t, (socket) => {
-    socket.once('data', (first) => {
+    socket.once('data', (first: Buffer) => {
       if (String(first) === 'srvr') return socket.end(server.srvr);
       if (String(first) === 'mntr')
         return socket.end('mntr is not executed because it is not in the whitelist.\n');

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   parseMembersFile,
   resolveConfigFilePorts,
@@ -185,14 +185,14 @@ for (const [text, problem] of [
   });
 }
 
-test('any member list survives a round trip through server lines', () => {
+test('any member list survives a round trip through server lines', async () => {
   const host = fc.oneof(fc.domain(), fc.ipV4());
   const servers = fc.uniqueArray(fc.tuple(host, fc.boolean()), {
     minLength: 1,
     maxLength: 9,
     selector: ([name]) => name.toLowerCase(),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(
       servers.filter((all) => all.some(([name, observer]) => !observer && name !== '0.0.0.0')),
       (all) => {
@@ -209,7 +209,7 @@ test('any member list survives a round trip through server lines', () => {
   );
 });
 
-test('arbitrary text never throws', () => {
+test('arbitrary text never throws', async () => {
   const line = fc.oneof(
     fc.string(),
     fc.string().map((text) => `server.1=${text}`),
@@ -225,7 +225,7 @@ test('arbitrary text never throws', () => {
       'clientPort=\\',
     ),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(line), (lines) => {
       const file = parseMembersFile(lines.join('\n'), 'zk-0');
       assert.ok(

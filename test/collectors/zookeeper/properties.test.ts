@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { readProperties } from '../../../src/collectors/zookeeper/properties.ts';
 
 /** Each text with the entries that `java.util.Properties` loads from it. */
@@ -42,10 +42,10 @@ test('a setting has the number of its first line', () => {
   ]);
 });
 
-test('any escaped key and value survive a round trip', () => {
+test('any escaped key and value survive a round trip', async () => {
   const text = fc.string({ unit: fc.constantFrom(...'a=: \\\n#!.') }).map((inner) => `x${inner}x`);
   const encode = (raw: string) => raw.replace(/[=: \\#!]/g, '\\$&').replaceAll('\n', '\\n');
-  fc.assert(
+  await fc.assert(
     fc.property(text, text, (key, value) => {
       assert.deepEqual(readProperties(`${encode(key)}=${encode(value)}`), [
         { line: 1, key, value },

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parseSrvr } from '../../../src/collectors/zookeeper/srvr.ts';
 
 const readFixture = (name: string): string =>
@@ -83,18 +83,18 @@ test('a response with a missing or invalid line is rejected', () => {
   }
 });
 
-test('a truncated response never counts as serving', () => {
+test('a truncated response never counts as serving', async () => {
   const whole = readFixture('leader');
   const complete = whole.indexOf('Node count: 5') + 'Node count: 5'.length;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer({ min: 0, max: complete - 1 }), (length) => {
       assert.equal(parseSrvr(whole.slice(0, length)), null);
     }),
   );
 });
 
-test('arbitrary text never throws', () => {
-  fc.assert(
+test('arbitrary text never throws', async () => {
+  await fc.assert(
     fc.property(fc.string({ unit: 'binary' }), (text) => {
       assert.equal(parseSrvr(text), null);
     }),

@@ -10,7 +10,8 @@ const CASES = new URL('../../fixtures/envoy/istiod/', import.meta.url);
 async function scan(...argv: readonly string[]): Promise<string> {
   let out = '';
   await dispatchCommand(
-    ['scan', ...argv],
+    // Without a profile, the result would depend on the ports that listen on this machine.
+    ['scan', '--profile=zookeeper', ...argv],
     {},
     {
       hostname: 'zk-0',

@@ -60,7 +60,7 @@ for (const [title, isPid1, options] of [
       isPid1,
     );
     assert.deepEqual([code, signal], [0, null]);
-    // Node.js 22 and newer may deliver the signal only after loading the modules. The sidecar has
+    // Node.js may deliver the signal only after loading the modules. The sidecar has
     // not started by then either, so it must not log a graceful shutdown.
     assert.doesNotMatch(printed, /stopping/);
     assert.ok(tookMs < 30_000, `${tookMs} ms`);

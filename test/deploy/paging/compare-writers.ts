@@ -3,7 +3,7 @@
  * scrape interval, and prints a table. Further rule files get a column each. It exits with 1 if the shipped
  * rules page for a harmless change or never page for a split brain.
  *
- *   node --import tsx test/deploy/paging/compare-writers.ts [EARLIER-RULES.yaml]
+ *   node test/deploy/paging/compare-writers.ts [EARLIER-RULES.yaml]
  *
  *   --repeats=N     run each harmless kind with N random durations and alignments
  *   --stack=TEXT    score only the stacks whose names contain this text

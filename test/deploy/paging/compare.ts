@@ -4,7 +4,7 @@
  * current sidecars. This takes about 20 minutes.
  *
  *   git show c5311477:deploy/prometheus/rules.yaml >earlier.yaml
- *   node --import tsx test/deploy/paging/compare.ts earlier.yaml
+ *   node test/deploy/paging/compare.ts earlier.yaml
  *
  *   --alignments=N  run each history in only N of the four alignments of scrapes and evaluations
  *   --stack=TEXT    score only the stacks whose names contain this text

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { MetricDefinition, MetricsInput } from '../../../src/http/metrics/definition.ts';
 import { createMetricsRenderer, ENDED_SERIES_MS } from '../../../src/http/metrics.ts';
 import type { Report } from '../../../src/model/report.ts';
@@ -119,7 +119,7 @@ test('an ended series is 0 for five minutes from the scrape that finds it ended'
 
 test('any label value survives escaping and parsing', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.string({ unit: 'binary' }), async (of) => {
+    fc.property(fc.string({ unit: 'binary' }), async (of) => {
       const named = definition('gauge', () => [{ labels: { of }, value: 1 }]);
       const text = await createMetricsRenderer([named], assert.fail).render(
         source(createLeaderReport()),
@@ -137,7 +137,7 @@ test('earlier scrapes do not affect the result of a scrape', async () => {
     [...new Map(pairs)].map(([of, value]) => ({ labels: { of }, value })),
   );
   await fc.assert(
-    fc.asyncProperty(fc.array(samples, { minLength: 1, maxLength: 8 }), async (scrapes) => {
+    fc.property(fc.array(samples, { minLength: 1, maxLength: 8 }), async (scrapes) => {
       let next: (typeof scrapes)[number] = [];
       const shown = definition('gauge', () => next);
       const { render } = createMetricsRenderer([shown], assert.fail);

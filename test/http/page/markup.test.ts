@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { escapeMarkup, markup } from '../../../src/http/page/markup.ts';
 import { adviseFasterElections } from '../../../src/report/findings/mesh-remedies.ts';
 
@@ -19,8 +19,8 @@ test('very long values are truncated, but a remedy with a manifest is not', () =
   assert.doesNotMatch(escapeMarkup(adviseFasterElections([2888, 3888], '1.31.0')), /…/);
 });
 
-test('escaped text contains no markup or control characters', () => {
-  fc.assert(
+test('escaped text contains no markup or control characters', async () => {
+  await fc.assert(
     fc.property(fc.string({ unit: 'binary' }), (text) => {
       assert.doesNotMatch(
         escapeMarkup(text),

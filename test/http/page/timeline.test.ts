@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   addStatusesToTimeline,
   EMPTY_TIMELINE,
@@ -92,13 +92,13 @@ test('peers are sampled only if their probes are queried', () => {
   assert.deepEqual([...getCurrentMemberStatuses(own, null).keys()], ['zk-2']);
 });
 
-test('the chart has a bounded size and ends at the present, however often the status changes', () => {
+test('the chart has a bounded size and ends at the present, however often the status changes', async () => {
   const changes = fc.array(fc.tuple(fc.nat({ max: 9_000 }), fc.constantFrom(...MEMBER_STATUSES)), {
     minLength: 1,
     maxLength: 900,
     size: 'max',
   });
-  fc.assert(
+  await fc.assert(
     fc.property(changes, (steps) => {
       let seconds = 0;
       const timeline = record(

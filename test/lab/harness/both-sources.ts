@@ -51,7 +51,7 @@ export async function assertSourcesAgree(
 ): Promise<void> {
   if (!BOTH_SOURCES) return;
   const from = Date.now();
-  for (let same = 0; same < MIN_CONSECUTIVE_MATCHES; ) {
+  for (let same = 0; same < MIN_CONSECUTIVE_MATCHES;) {
     const differing = states.findIndex((state) => !isSame(state));
     same = differing < 0 ? same + 1 : 0;
     if (differing >= 0 && Date.now() > from + AGREE_MS) {

@@ -41,7 +41,7 @@ test('an outage of DNS holds every stop and is named, but lost queries hold noth
     '0',
   ];
   await dropQueries('-I', ...oneInTen);
-  for (const untilMs = Date.now() + 30_000; Date.now() < untilMs; )
+  for (const untilMs = Date.now() + 30_000; Date.now() < untilMs;)
     assert.match(await readEndpoint(member, STOP), /"safe":true/);
   await dropQueries('-D', ...oneInTen);
 

@@ -104,7 +104,7 @@ test('the gate stays closed if a crashed master returns empty beside a scaled-do
   );
   for (const member of ensemble.members)
     await waitForResponse(member, '/readyz', /readyz check failed/);
-  for (const untilMs = Date.now() + 20_000; Date.now() < untilMs; )
+  for (const untilMs = Date.now() + 20_000; Date.now() < untilMs;)
     for (const member of ensemble.members)
       assert.match(await readEndpoint(member, '/readyz'), /readyz check failed/);
 });
@@ -118,7 +118,7 @@ test("a crashed node's sidecar reports no other member list after a peer has mov
   await ensemble.move([moved]);
   // The last list of the crashed server has the old address, which now matches no name.
   await waitForResponse(crashed, '/api/v1/report', new RegExp(`"name":"${moved.pod.address}"`));
-  for (const untilMs = Date.now() + 30_000; Date.now() < untilMs; )
+  for (const untilMs = Date.now() + 30_000; Date.now() < untilMs;)
     for (const member of ensemble.members)
       assert.doesNotMatch(
         await readEndpoint(member, '/api/v1/report'),

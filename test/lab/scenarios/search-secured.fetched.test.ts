@@ -73,7 +73,7 @@ test('the probes read the status of Elasticsearch 9 with TLS and a login', { ski
   // probe keeps must cause none.
   for (const { path, replacement } of listStatusRequests(elasticsearch)) {
     if (replacement !== undefined) {
-      const original = (await sendRequest(member, credentials, path)) ?? '';
+      const original: string = (await sendRequest(member, credentials, path)) ?? '';
       const warning = /^warning: .*/im.exec(original)?.[0];
       assert.ok(warning?.includes(replacement.onWarning), original);
     }

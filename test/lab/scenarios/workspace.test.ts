@@ -52,7 +52,7 @@ it("a test file has no route out, and only its downloads use the runner's networ
  */
 async function leaveOpen(signal: NodeJS.Signals): Promise<Left> {
   const program = fileURLToPath(new URL('../harness/left-open.ts', import.meta.url));
-  const child = spawn(process.execPath, ['--import', 'tsx', program], {
+  const child = spawn(process.execPath, [program], {
     stdio: ['ignore', 'pipe', 'inherit'],
   });
   const ended = waitForExit(child);

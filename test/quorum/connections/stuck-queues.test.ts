@@ -123,7 +123,7 @@ test('a busy link is not mistaken for a hang in a simulated week', () => {
         for (let atMs = 0; atMs < WEEK_MS; atMs += scanMs) {
           read(atMs);
           let again = hasPossiblyStuckQueue(queues, PERSIST_MS);
-          for (let nowMs = atMs; again && nowMs < atMs + scanMs; ) {
+          for (let nowMs = atMs; again && nowMs < atMs + scanMs;) {
             // The agent limits scanning to 2% of a core.
             nowMs += Math.max(1_000, costMs / 0.02);
             read(nowMs);

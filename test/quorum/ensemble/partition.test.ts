@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { EnsembleView } from '../../../src/model/ensemble.ts';
 import type { PeerResponse } from '../../../src/model/evidence.ts';
 import {
@@ -224,8 +224,8 @@ const anyPairs = fc
     return pairs;
   });
 
-test('every reported pair is partitioned, and every bridging member reaches both members of a pair', () => {
-  fc.assert(
+test('every reported pair is partitioned, and every bridging member reaches both members of a pair', async () => {
+  await fc.assert(
     fc.property(anyPairs, (pairs) => {
       const partition = findPartialPartition(pairs);
       if (partition === null) return;
@@ -250,8 +250,8 @@ test('every reported pair is partitioned, and every bridging member reaches both
   );
 });
 
-test('a partition always requires positive evidence', () => {
-  fc.assert(
+test('a partition always requires positive evidence', async () => {
+  await fc.assert(
     fc.property(anyPairs, (pairs) => {
       const quiet = pairs.map(({ between, reachability: pairState }): MemberPair => {
         return { between, reachability: pairState === 'meet' ? 'meet' : 'unknown' };
@@ -261,12 +261,12 @@ test('a partition always requires positive evidence', () => {
   );
 });
 
-test('combining reachability is symmetric and requires that both ends agree', () => {
+test('combining reachability is symmetric and requires that both ends agree', async () => {
   const anyReach = fc.constantFrom<PeerReachabilityState | 'unasked'>(
     ...PEER_REACHABILITY_STATES,
     'unasked',
   );
-  fc.assert(
+  await fc.assert(
     fc.property(anyReach, anyReach, (a, b) => {
       const pairState = getMutualReachability(a, b);
       assert.equal(pairState, getMutualReachability(b, a));
@@ -276,12 +276,12 @@ test('combining reachability is symmetric and requires that both ends agree', ()
   );
 });
 
-test('every member derives the same partitioned pairs from the same reports', () => {
+test('every member derives the same partitioned pairs from the same reports', async () => {
   const anyReachMatrix = fc.array(fc.constantFrom(...PEER_REACHABILITY_STATES), {
     minLength: 25,
     maxLength: 25,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(anyReachMatrix, (reachValues) => {
       const reportReach: ReachReporter = (from, to) =>
         reachValues[ALL.indexOf(from) * 5 + ALL.indexOf(to)] ?? 'unknown';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import '../../support/property-seed.ts';
 import { blocksStop, isStopSafe } from '../../../src/model/stop-checks.ts';
 import { redisSentinel } from '../../../src/profiles/redis-sentinel.ts';
@@ -28,8 +28,8 @@ const scenarios = fc.integer({ min: 2, max: 5 }).chain((size) => {
   });
 });
 
-test('a report never contradicts itself', () => {
-  fc.assert(
+test('a report never contradicts itself', async () => {
+  await fc.assert(
     fc.property(scenarios, ({ isHub, self, ...scenario }) => {
       const { report, model, evidence, view } = simulate({
         ...scenario,
@@ -64,8 +64,8 @@ test('a report never contradicts itself', () => {
   );
 });
 
-test('a stop keeps the quorum only if a healthy majority that can reach each other remains', () => {
-  fc.assert(
+test('a stop keeps the quorum only if a healthy majority that can reach each other remains', async () => {
+  await fc.assert(
     fc.property(scenarios, ({ conditions, stalls, self }) => {
       const { model, evidence } = simulate({ profile: redisSentinel, conditions, stalls })(self);
       if (!isStopSafe(assessStop(buildStopFacts(model, evidence), toAddress(self)))) return;
@@ -117,9 +117,9 @@ test('followers that fail their own clients do not make a serving leader unready
   );
 });
 
-test('two voter lists risk a split brain exactly if their majorities fit into their union', () => {
+test('two voter lists risk a split brain exactly if their majorities fit into their union', async () => {
   const voters = fc.subarray([...'abcdefg'], { minLength: 1 });
-  fc.assert(
+  await fc.assert(
     fc.property(voters, voters, (first, second) => {
       const risk = findSplitBrainRisk([
         { member: 'a', voters: first },

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { formatStopAnswer } from '../../../src/http/stop-allowed.ts';
 import type { ShutdownRequestState } from '../../../src/model/vocabulary.ts';
 import { redisSentinel } from '../../../src/profiles/redis-sentinel.ts';
@@ -368,9 +368,9 @@ test('a member is held for up to a minute while an election needs it', () => {
   assert.equal(decide(alone, 1, { outForMs: 60_000 }), 'allowed');
 });
 
-test('a majority remains in any interleaving of stop requests', () => {
+test('a majority remains in any interleaving of stop requests', async () => {
   const { model: reported, evidence: healthy } = simulate(FIVE)(0);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.nat(4), { minLength: 40, maxLength: 60 }), (steps) => {
       const requests = new Map<number, ShutdownRequestState>();
       const stopped = new Set<number>();

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { isStopSafe } from '../../../src/model/stop-checks.ts';
 import { cassandra } from '../../../src/profiles/cassandra.ts';
 import { redisCluster } from '../../../src/profiles/redis-cluster.ts';
@@ -51,9 +51,9 @@ function isSafe(scenario: Scenario, self: number): boolean {
   return isStopSafe(assessStop(buildStopFacts(model, evidence), toAddress(self)));
 }
 
-test('removing any piece of evidence never turns a decision into safe', () => {
+test('removing any piece of evidence never turns a decision into safe', async () => {
   const seen = { safe: 0, unsafe: 0 };
-  fc.assert(
+  await fc.assert(
     fc.property(cases, ({ self, losses, ...scenario }) => {
       const wasSafe = isSafe({ ...scenario, losses: losses.slice(1) }, self);
       seen[wasSafe ? 'safe' : 'unsafe'] += 1;

@@ -93,7 +93,7 @@ export function listElectable(world: World, members: readonly Member[]): Member[
         canTalk(world, member, candidate) &&
         isElectionPathOpen(world, member, candidate),
     );
-    for (let before = 0; before !== supporters.length; ) {
+    for (let before = 0; before !== supporters.length;) {
       const current = supporters;
       before = current.length;
       supporters = current.filter((member) => isQuorum(getVoterList(world, member), current));

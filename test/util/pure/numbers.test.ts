@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { readConnectFailures } from '../../../src/collectors/envoy/clusters.ts';
 import { parseCount, parseDecimal } from '../../../src/util/pure/numbers.ts';
 
@@ -19,27 +19,27 @@ test('the forms that servers print are parsed', () => {
   assert.deepEqual(counts, [0, 0, 0, 1_144, 1e7, 12_345_678, 1e7]);
 });
 
-test('every finite number is parsed in every format', () => {
-  fc.assert(
+test('every finite number is parsed in every format', async () => {
+  await fc.assert(
     fc.property(fc.double({ noNaN: true, noDefaultInfinity: true }), (value) => {
       for (const format of FORMATS) assert.equal(parseDecimal(format(value)), value + 0);
     }),
   );
 });
 
-test('every count is parsed in every format', () => {
-  fc.assert(
+test('every count is parsed in every format', async () => {
+  await fc.assert(
     fc.property(fc.maxSafeNat(), (value) => {
       for (const format of FORMATS) assert.equal(parseCount(format(value)), value);
     }),
   );
 });
 
-test('other text is unknown, and never zero', () => {
+test('other text is unknown, and never zero', async () => {
   for (const text of ['', ' ', '0x10', '1,5', 'NaN', 'Infinity', '1e999', '7 ms', null, [], false])
     assert.equal(parseDecimal(text), null, String(text));
   for (const text of ['-1', '0.5', '9007199254740993']) assert.equal(parseCount(text), null, text);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ unit: 'binary' }), (text) => {
       assert.ok(parseDecimal(text) === null || /^[\d.eE+-]+$/.test(text));
     }),

@@ -3,12 +3,12 @@ import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { quoteShellArgument } from '../../../src/util/pure/shell.ts';
 
-test('a shell reads each quoted argument as the original text', () => {
+test('a shell reads each quoted argument as the original text', async () => {
   const unit = fc.constantFrom(...'a \'"\\$()`;|&<>*?~#!{},=\né');
-  const values = fc.sample(fc.string({ unit }), 300);
+  const values = await fc.sample(fc.string({ unit }), { numRuns: 300 });
   const script = `printf '%s\\0' ${values.map(quoteShellArgument).join(' ')}`;
   const printed = execFileSync('sh', ['-c', script], { encoding: 'utf8' });
   assert.deepEqual(printed.split('\0').slice(0, -1), values);

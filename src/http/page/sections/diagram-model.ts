@@ -24,11 +24,7 @@ import type { PageState } from '../view.ts';
  * - `unknown`: the sidecar cannot determine the reason.
  */
 export type DiagramConnectionState =
-  | DisplayedConnection['state']
-  | 'missing'
-  | 'idle'
-  | 'hidden'
-  | 'unknown';
+  DisplayedConnection['state'] | 'missing' | 'idle' | 'hidden' | 'unknown';
 
 /** One line of the diagram: the connections to a peer that share a port, direction and state. */
 export interface DiagramConnectionLine {

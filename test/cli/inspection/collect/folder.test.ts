@@ -248,7 +248,7 @@ test('any modified index gives either a diagnosis or a one-line error', async (t
   const path = join(folder, 'collection.json');
   const before = readFileSync(path, 'utf8');
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.nat(before.length),
       fc.nat(40),
       fc.oneof(fc.string(), fc.constantFrom('-1', 'null', '{}', '1e999', '"', '[')),

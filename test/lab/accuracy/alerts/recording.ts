@@ -7,8 +7,7 @@ export const RECORDING_FILE = 'recording.json.br';
 
 /** A target is `down` if its scrape failed, and `absent` if its pod does not exist. */
 export type Scrape =
-  | { readonly state: 'up'; readonly body: string }
-  | { readonly state: 'down' | 'absent' };
+  { readonly state: 'up'; readonly body: string } | { readonly state: 'down' | 'absent' };
 
 export interface MemberScrapes {
   /** The scrapes of the gated sidecar. */
