@@ -16,7 +16,7 @@ jobs:
       matrix:
         shard: [1/4, 2/4, 3/4, 4/4]
     container:
-      image: docker.io/library/node:20-bookworm
+      image: docker.io/library/node:26-bookworm
       # The lab creates network namespaces.
       options: --privileged
     steps:
@@ -40,7 +40,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 60
     container:
-      image: docker.io/library/node:20-bookworm
+      image: docker.io/library/node:26-bookworm
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:

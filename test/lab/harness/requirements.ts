@@ -21,7 +21,10 @@ const namespaces: Requirement = {
 const iptables = requireProgram('iptables', 'iptables', ['--version']);
 const setpriv = requireProgram('setpriv', 'util-linux', ['--version']);
 const java = requireProgram('java', 'default-jre-headless', ['-version']);
-const javac = requireProgram('javac', 'default-jdk-headless', ['-version']);
+const javac = requireFile(
+  'JDK 17 (package default-jdk-headless)',
+  '/usr/lib/jvm/default-java/bin/javac',
+);
 const curl = requireProgram('curl', 'curl', ['--version']);
 const maven = requireProgram('mvn', 'maven', ['--version']);
 const pip = requireProgram('pip', 'python3-pip', ['--version']);

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { fetchPinnedJars } from '../../harness/jars.ts';
 import type { RunningProcess } from '../../harness/processes.ts';
 import { type Place, runInPod, type System, startInPod } from '../../harness/system.ts';
+import { JDK_17 } from '../openjdk/openjdk.ts';
 
 export const VERSION = '5.0.6';
 const HEAP = ['-Xms128m', '-Xmx320m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1'];
@@ -63,7 +64,7 @@ export async function fetchCassandra(extraConfig: readonly string[] = []): Promi
       ];
       const output = await runInPod(
         place,
-        ['java', '-Xmx64m', ...MODULES, ...tool, ...command.split(' ')],
+        [JDK_17.java, '-Xmx64m', ...MODULES, ...tool, ...command.split(' ')],
         90,
       );
       return output ?? assert.fail(`nodetool ${command} failed`);
@@ -96,7 +97,7 @@ function startCassandra(
   jvmOptions: readonly string[],
 ): RunningProcess {
   return startInPod({ directory, pod }, 'cassandra.log', [
-    'java',
+    JDK_17.java,
     ...HEAP,
     ...MODULES,
     ...jvmOptions,

@@ -5,6 +5,7 @@ import type { Ensemble } from '../../harness/ensemble.ts';
 import { fetchPinnedJars } from '../../harness/jars.ts';
 import type { RunningProcess } from '../../harness/processes.ts';
 import { type Place, runInPod, type System, startInPod } from '../../harness/system.ts';
+import { JDK_17 } from '../openjdk/openjdk.ts';
 
 const VERSION = '8.19.21';
 const PROGRAM = 'LabNode.java';
@@ -58,7 +59,7 @@ function get(place: Place, path: string): Promise<string | null> {
 
 function startNode({ directory, pod }: Place, modules: readonly string[]): RunningProcess {
   return startInPod({ directory, pod }, 'elasticsearch.log', [
-    'java',
+    JDK_17.java,
     ...HEAP,
     // The JVM unpacks native libraries here and does not remove them if it is killed.
     `-Djava.io.tmpdir=${directory}`,

@@ -8,7 +8,7 @@ import { fetchPinnedJars } from '../../harness/jars.ts';
 import type { RunningProcess } from '../../harness/processes.ts';
 import { type Place, runInPod, type System, startInPod } from '../../harness/system.ts';
 import { getWorkspace } from '../../harness/workspace.ts';
-import { fetchJdk, type Jdk } from '../openjdk/openjdk.ts';
+import { fetchJdk, JDK_17, type Jdk } from '../openjdk/openjdk.ts';
 
 const VERSION = '1.28.1';
 const MANAGEMENT_VERSION = '2.6.0';
@@ -22,7 +22,7 @@ const PROVIDERS = 'org.apache.nifi.controller.state.providers';
  */
 export async function fetchNifi(): Promise<System> {
   const jars = await fetchPinnedJars('nifi', VERSION);
-  return await buildNifi({ java: 'java', javac: 'javac' }, jars, ['Node']);
+  return await buildNifi(JDK_17, jars, ['Node']);
 }
 
 /** The same nodes with the real management server of NiFi 2, which needs Java 21. */

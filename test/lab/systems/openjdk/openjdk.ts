@@ -8,6 +8,15 @@ export interface Jdk {
   readonly javac: string;
 }
 
+/**
+ * Debian 12's JDK, for the servers that do not support Java 25. Cassandra 5.0, Elasticsearch 8 and
+ * OpenSearch 2 were built around the security manager, which Java 24 removed, and NiFi 1 ends at Java 17.
+ */
+export const JDK_17: Jdk = {
+  java: '/usr/lib/jvm/default-java/bin/java',
+  javac: '/usr/lib/jvm/default-java/bin/javac',
+};
+
 let jdk: Promise<Jdk> | undefined;
 
 /**

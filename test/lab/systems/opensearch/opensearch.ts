@@ -4,6 +4,7 @@ import { fileURLToPath } from 'node:url';
 import type { Ensemble } from '../../harness/ensemble.ts';
 import { fetchPinnedJars } from '../../harness/jars.ts';
 import { type Place, runInPod, type System, startInPod } from '../../harness/system.ts';
+import { JDK_17 } from '../openjdk/openjdk.ts';
 
 const VERSION = '2.19.6';
 const PROGRAM = 'LabNode.java';
@@ -34,7 +35,7 @@ export async function fetchOpenSearch({ dataNodes = 0 } = {}): Promise<System> {
     },
     start: ({ directory, pod }) =>
       startInPod({ directory, pod }, 'opensearch.log', [
-        'java',
+        JDK_17.java,
         ...HEAP,
         // The JVM unpacks native libraries here and does not remove them if it is killed.
         `-Djava.io.tmpdir=${directory}`,
