@@ -6,6 +6,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { BIND_NEW_VOLUME } from '../../src/cli/inspection/analyze/fit-remedies.ts';
+import { listBlockingScriptSteps } from '../../src/cli/profiles/redis-scripts.ts';
 import { listShardReplacementSteps } from '../../src/cli/profiles/redis-shards.ts';
 import { getEffect, hasAction, joinSentences, type Steps } from '../../src/problems/steps.ts';
 import { PROFILES } from '../../src/profiles/index.ts';
@@ -26,6 +27,7 @@ const REMEDIES: readonly { system: string; steps: Steps }[] = [
     advice.discardData === undefined ? [] : { system: name, steps: [BIND_NEW_VOLUME] },
   ),
   { system: 'redis-cluster', steps: listShardReplacementSteps(['db-0', 'db-1'], ['db-2']) },
+  { system: 'redis-cluster', steps: listBlockingScriptSteps('db-0', '') },
 ];
 
 const DISCARDING_STEPS = REMEDIES.flatMap(({ system, steps }) =>
@@ -48,6 +50,13 @@ interface OtherCase {
 const CHOSEN_COPY = { reason: 'The step leaves it to the reader to decide which copy to keep.' };
 
 const OTHER_CASES: readonly OtherCase[] = [
+  {
+    step: /SHUTDOWN NOSAVE/,
+    systems: ['redis-cluster'],
+    file: REDIS_REPAIRS,
+    title: 'a script that has written ends with the restart of its master',
+    behind: { title: 'whose replica is behind' },
+  },
   {
     step: /CLUSTER FAILOVER FORCE/,
     systems: ['redis-cluster'],
@@ -170,6 +179,7 @@ test('no further file creates a step that discards data', () => {
       'src/cli/inspection/analyze/causes/status-causes.ts',
       'src/cli/inspection/analyze/fit-remedies.ts',
       'src/cli/problems/cause-remedies.ts',
+      'src/cli/profiles/redis-scripts.ts',
       'src/cli/profiles/redis-shards.ts',
       'src/report/findings/divergence.ts',
       'src/report/findings/stale-addresses.ts',

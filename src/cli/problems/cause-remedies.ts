@@ -50,6 +50,8 @@ const CHECKS = {
   'earlier-error': 'No action is needed if the error does not return.',
   'last-log-lines':
     'If the server fails and these lines do not say why, pass a longer log or the logs of the other members.',
+  'blocked-by-script':
+    'Follow the steps that `diagnose` prints. Restart no master that lacks an append-only file, because its replicas would lose their data too.',
   'restart-loop':
     'Read the end of the previous run with `kubectl logs POD -c CONTAINER --previous`, and the events with `kubectl describe pod POD`.',
   'pod-terminating':

@@ -36,6 +36,7 @@ const CAUSE_CODES: readonly ProblemDefinition[] = [
     role: 'last-step',
     traits: ['loses-member', 'stops-traffic', 'starts-new-pods'],
   },
+  { code: 'blocked-by-script', severity: 'critical', role: 'cause' },
   { code: 'cpu-throttled', severity: 'critical', role: 'cause' },
   {
     code: 'member-down',

@@ -64,6 +64,8 @@ const INCIDENTS = [
     summary: /zk-0 and zk-1 run .*DestinationRule mesh-a\/rule/,
   },
   { name: 'prefers-ipv6', code: 'listener-address-mismatch', summary: /peers do not dial/ },
+  // Release 0.10.0 saved this one, and printed no repair.
+  { name: 'redis-endless-script', code: 'blocked-by-script', summary: /script blocks db-1/ },
 ];
 
 async function diagnoseSavedIncident(t: TestContext, name: string, edit = (_folder: string) => {}) {

@@ -4,6 +4,7 @@ import { appendFile, readdir, readFile, rename, writeFile } from 'node:fs/promis
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { listCauseSteps } from '../../../src/cli/problems/cause-remedies.ts';
+import { listBlockingScriptSteps } from '../../../src/cli/profiles/redis-scripts.ts';
 import { PROFILES } from '../../../src/profiles/index.ts';
 import { run } from '../../support/programs.ts';
 import { createEnsemble, type Ensemble } from '../harness/ensemble.ts';
@@ -343,3 +344,46 @@ test('REPLICAOF, SENTINEL REMOVE and SENTINEL MONITOR join separate masters', {
   await waitForSentinels(ensemble.members);
   for (const other of others) await waitForCopy(other, KEYS.length);
 });
+
+/** Starts an endless script on the master, and returns a function that runs the printed command of a step. */
+async function blockMaster(t: TestContext, master: Member, script: string) {
+  const command = ['redis-cli', 'EVAL', `${script} while true do end`, '1', '{b}script'] as const;
+  const client = startInPod(master, 'script.log', command);
+  t.after(() => client.stop('SIGKILL'));
+  await waitUntil('the script blocks', async () => (await send(master, 'PING')).startsWith('BUSY'));
+  return (action: string) => {
+    const step = listBlockingScriptSteps('db-0', 'env').find((one) => one.action === action);
+    return runInPod(master, ['sh', '-c', `${step?.commands?.[0] ?? assert.fail()} 2>&1`], 30);
+  };
+}
+
+test('a script that has not written is killed without a restart', { skip }, async (t) => {
+  const master = getMember(await startServers(t, 'redis-cluster', []), 0);
+  await writeKeys(master, KEYS, 1);
+  const runStep = await blockMaster(t, master, '');
+  assert.match((await runStep('configure')) ?? '', /^OK/);
+  await waitUntil('the master serves', async () => (await send(master, 'PING')) === 'PONG');
+  assert.equal(Number(await send(master, 'DBSIZE')), KEYS.length);
+});
+
+for (const situation of ['whose replica is current', 'whose replica is behind']) {
+  test(`a script that has written ends with the restart of its master, ${situation}`, {
+    skip,
+  }, async (t) => {
+    const ensemble = await startServers(t, 'redis-cluster', ['appendonly yes']);
+    const [master, replica] = [getMember(ensemble, 0), await findReplica(ensemble)];
+    if (situation.endsWith('behind')) await leaveBehind(master, [replica]);
+    else await writeKeys(master, KEYS, 1);
+    const runStep = await blockMaster(t, master, "redis.call('SET', KEYS[1], 'partial')");
+    assert.match((await runStep('configure')) ?? '', /UNKILLABLE/);
+    await runStep('discard-data');
+    await waitUntil('the server has exited', async () => master.server.pid === null);
+    // The kubelet restarts a container at once after its first exit.
+    await master.server.start();
+    await waitUntil(
+      'the master accepts writes',
+      async () => (await send(master, 'SET {b}0 again')) === 'OK',
+    );
+    assert.deepEqual(new Set((await send(master, 'KEYS *')).split('\n')), new Set(KEYS));
+  });
+}

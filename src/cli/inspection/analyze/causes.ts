@@ -40,6 +40,7 @@ import {
   findUnsyncedReplicas,
 } from './causes/replication-causes.ts';
 import { findScaledDownVoters, findUnlistedPods } from './causes/scaling-causes.ts';
+import { findBlockingScript } from './causes/script-causes.ts';
 import { findUnreachableSidecars } from './causes/sidecar-causes.ts';
 import {
   findLoneWriter,
@@ -162,6 +163,7 @@ function listCandidates(context: CauseContext): Candidate[] {
       failures.filter((cause) => !isDnsError(cause)),
     ),
     ...place('origin', findUnassignedServers(context)),
+    ...place('origin', findBlockingScript(context), ({ code }) => code === 'server-not-serving'),
     ...place('origin', findSharedVolumes(context), changesData),
     ...place('origin', findReleasedPods(context), isNameError('service-without-member')),
     ...place('origin', findScaledDownVoters(context), isNameError('names-of-no-pod')),
