@@ -34,6 +34,13 @@ const RESYNC = {
   recovery: `ZooKeeper's guide describes its tool for a damaged transaction log (${GUIDES.zookeeperLogTool}). Use it only on a copy.`,
 } satisfies Rebuild;
 
+/** The logs of the members without a snapshot can have writes that the intact member lacks, and this step keeps them. */
+const COPY_SNAPSHOT = createStep(
+  'edit-files',
+  'The name of each file in version-2 ends with a hexadecimal zxid. If that of the oldest log file of {pods} is not higher than that of the newest snapshot of the intact member, and no later log file was deleted, copy that snapshot into their version-2 with its owner. Then start them, skip the next steps, and run diagnose again.',
+  { requires: ['no-quorum'] },
+);
+
 const CHECK_NAMES =
   'Check the Service name, the namespace and the cluster domain (usually cluster.local) in the server.N lines. The headless Service needs publishNotReadyAddresses: true, unless an operator manages it.';
 
@@ -216,6 +223,7 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       cause: 'The data directory has transaction logs but no complete snapshot.',
       ...defineRebuild({
         ...RESYNC,
+        repair: [COPY_SNAPSHOT, ...RESYNC.repair],
         before: 'After an upgrade from 3.4, only set snapshot.trust.empty=true.',
       }),
     },
