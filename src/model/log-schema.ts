@@ -4,6 +4,8 @@ import type { Immutable } from './vocabulary.ts';
 
 const nonEmpty = z.string('must be a string').trim().min(1, 'must not be empty');
 const text = nonEmpty.max(2_000);
+/** A whole repair, including the commands of its steps. */
+const repairText = nonEmpty.max(4_000);
 const flag = z.boolean('must be true or false').optional();
 
 const pattern = z
@@ -30,12 +32,12 @@ const rebuildSchema = z
         .describe(
           'A clause that says how to see that there is a quorum. It is required with steps.',
         ),
-      steps: text
+      steps: repairText
         .optional()
         .describe(
           'How to repair one member while the others have a quorum. The text continues a sentence, so it starts in lowercase. Without steps, `diagnose` advises a backup and prints recovery in every state.',
         ),
-      stepsWithoutQuorum: text
+      stepsWithoutQuorum: repairText
         .optional()
         .describe('The same for an ensemble without a quorum, if the steps differ.'),
       recovery: text.describe(
@@ -92,8 +94,7 @@ export const logSignatureSchema = z.strictObject(
       'A short clause that names the problem in the first line of the diagnosis, such as "the data volume is full".',
     ),
     cause: text.describe('Why the server logs this line.'),
-    // The remedy of a rebuild contains all of its parts.
-    remedy: nonEmpty.max(4_000).describe('How to fix the problem.'),
+    remedy: repairText.describe('How to fix the problem.'),
     steps: stepsSchema
       .optional()
       .describe(

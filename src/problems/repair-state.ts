@@ -4,7 +4,7 @@
 export interface Copies {
   /** The manual describes a repair for `any` state. */
   readonly quorum: 'present' | 'lost' | 'unknown' | 'any';
-  /** The running members whose data shows no damage. */
+  /** The running members whose data shows no damage. A server can take damage for the end of its log, so this is no proof. */
   readonly intact: readonly string[];
   /** False if the members in `intact` may have started on an empty volume. */
   readonly isDataConfirmed: boolean;

@@ -42,7 +42,9 @@ export function selectSteps(steps: Steps, state: RepairState): Step[] {
   const branch = chooseBranch(steps, state);
   const possible = selectBranch(selectByCopies(steps, state, branch), branch);
   if (possible.length === 0 && steps.length > 0) return [NO_STEP_APPLIES];
-  const complete = addMissingRestart(protectEphemeralData(possible, state));
+  const complete = addMissingRestart(
+    protectEphemeralData(endAtFailingMembers(possible, state), state),
+  );
   const guarded = guardTemplateChange(namePodsToRestart(complete, state), state);
   return mergeNotes(guarded).map((step) => fillInNames(step, state));
 }
@@ -129,6 +131,17 @@ function describeQuorum(check: Step, { quorum, code }: RepairState, branch: Bran
   if (quorum === 'lost') return [];
   const alternative = `Without a quorum, follow quorum-probe explain ${code} instead.`;
   return [check, ...(branch === 'both' ? [] : [createStep('note', alternative)])];
+}
+
+/** Leaves out the steps that need all other members, if some of those are known to fail. */
+function endAtFailingMembers(steps: Steps, state: RepairState): Steps {
+  const index = steps.findIndex(({ action }) => action === 'check-members');
+  const { quorum, affected, withoutData, stopped, isSideUnknown } = state;
+  if (index < 0 || quorum !== 'present' || isSideUnknown) return steps;
+  const others = [...new Set([...affected, ...withoutData, ...stopped])].slice(1);
+  if (others.length === 0) return steps;
+  const note = `At present, ${joinWithAnd(others)} ${others.length === 1 ? 'does' : 'do'} not work.`;
+  return [...steps.slice(0, index + 1), createStep('note', note)];
 }
 
 /** Only one member is rebuilt for each diagnosis. A comparison covers all damaged members. */

@@ -14,6 +14,8 @@ export const STEP_ACTIONS = [
   'note',
   /** Says how to see whether there is a quorum. */
   'check-quorum',
+  /** Says how to see whether all other members work. If one is known to fail, the repair ends with this step. */
+  'check-members',
   /** Stands for the steps that protect the copies which the evidence shows. */
   'protect-copies',
   /** Copies the data of the step's pods, which the repair then keeps running. */
@@ -55,6 +57,7 @@ const EFFECT_BY_ACTION: Readonly<Record<StepAction, StepEffect>> = {
   check: 'none',
   note: 'none',
   'check-quorum': 'none',
+  'check-members': 'none',
   'protect-copies': 'none',
   'back-up': 'none',
   'return-members': 'none',

@@ -133,6 +133,7 @@ test('rule 1: without a quorum, a damaged log is compared before its member is e
     const at = findIndex(steps, 'compare');
     assert.ok(at >= 0 && at < findIndex(steps, 'force', 'discard-data'), entry.code);
     assert.match(steps[at]?.text ?? '', /stop here/);
+    assert.match(steps[at]?.commands?.at(-1) ?? '', /verdict=stop/);
   }
 });
 
@@ -200,6 +201,27 @@ test('rule 2: only one member starts without data', () => {
     // The members that log a conflict may be the healthy side.
     if (entry.isSideUnknown && isRebuild(entry)) assert.deepEqual(emptied, [], label);
   });
+});
+
+test('rule 2: a step that discards data names no group of members', () => {
+  const group =
+    /\b(?:all|every|each|both|others?|remaining)(?: \w+)? (?:member|pod|node|server|replica|volume)s?\b|\bthe others\b/i;
+  for (const { code, steps } of REMEDY_CATALOGUE)
+    for (const step of steps)
+      if (getEffect(step) === 'discards-data') assert.doesNotMatch(step.text, group, code);
+});
+
+test("etcd's repair changes nothing while another member is known to fail", () => {
+  const entry = REMEDY_CATALOGUE.find(({ code }) => code === 'corrupt-data') ?? assert.fail();
+  const alone = { ...PRESENT, affected: ['db-0'], withoutData: ['db-0'] };
+  for (const state of [PRESENT, { ...alone, stopped: ['db-1'] }]) {
+    const steps = select(entry, state);
+    assert.ok(steps.every((step) => getEffect(step) === 'none'));
+    assert.match(steps.at(-1)?.text ?? '', /runtime-configuration.* db-1 does not work/);
+  }
+  const steps = select(entry, alone);
+  assert.ok(findIndex(steps, 'check-members') < findIndex(steps, 'change-template'));
+  assert.ok(hasAction(steps, 'force'));
 });
 
 test('rule 3: a restart of named pods follows each change that is read at startup', () => {

@@ -5,10 +5,17 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { transformSync } from 'esbuild';
 import { BIND_NEW_VOLUME } from '../../src/cli/inspection/analyze/fit-remedies.ts';
 import { listBlockingScriptSteps } from '../../src/cli/profiles/redis-scripts.ts';
 import { listShardReplacementSteps } from '../../src/cli/profiles/redis-shards.ts';
-import { getEffect, hasAction, joinSentences, type Steps } from '../../src/problems/steps.ts';
+import {
+  getEffect,
+  hasAction,
+  joinSentences,
+  joinStepsWithCommands,
+  type Steps,
+} from '../../src/problems/steps.ts';
 import { PROFILES } from '../../src/profiles/index.ts';
 import { GUIDES } from '../../src/profiles/recovery-guides.ts';
 import { findActions } from '../cluster/drills/actions/index.ts';
@@ -18,6 +25,8 @@ import { REMEDY_CATALOGUE } from '../problems/remedy-catalogue.ts';
 const ROOT = join(import.meta.dirname, '../..');
 
 const REDIS_REPAIRS = 'test/lab/scenarios/redis-repairs.long.test.ts';
+const ETCD_REPAIRS = 'test/lab/scenarios/etcd-repairs.long.test.ts';
+const COMPARISONS = 'test/lab/scenarios/comparisons.test.ts';
 const MOVED_PODS = 'test/lab/scenarios/redis-moved-pods.long.test.ts';
 
 /** The catalogue, and the steps that `diagnose` adds to a cause if its evidence allows them. */
@@ -27,45 +36,64 @@ const REMEDIES: readonly { system: string; steps: Steps }[] = [
     advice.discardData === undefined ? [] : { system: name, steps: [BIND_NEW_VOLUME] },
   ),
   { system: 'redis-cluster', steps: listShardReplacementSteps(['db-0', 'db-1'], ['db-2']) },
-  { system: 'redis-cluster', steps: listBlockingScriptSteps('db-0', '') },
+  { system: 'redis-cluster', steps: listBlockingScriptSteps('db-0', 'EXEC') },
 ];
 
 const DISCARDING_STEPS = REMEDIES.flatMap(({ system, steps }) =>
   steps
     .filter((step) => getEffect(step) === 'discards-data')
-    .map(({ text }) => ({ system, text: text.replace(/\{pods?\}/g, 'db-0') })),
+    .map((step) => ({ system, text: joinStepsWithCommands([step]).replace(/\{pods?\}/g, 'db-0') })),
 );
 type DiscardingStep = (typeof DISCARDING_STEPS)[number];
 
 /** A test outside the drills. Each title is a part of the title of a test in `file`. */
 interface OtherCase {
-  readonly step: RegExp;
+  /** The whole text of each step, with its commands. Change it only together with the test. */
+  readonly steps: readonly string[];
   readonly systems: readonly string[];
   readonly file: string;
   readonly title: string;
   /** The test in which the copy that would remain is behind, or the reason why there is none. */
-  readonly behind: { readonly title: string } | { readonly reason: string };
+  readonly behind: { readonly title: string; readonly file?: string } | { readonly reason: string };
 }
 
 const CHOSEN_COPY = { reason: 'The step leaves it to the reader to decide which copy to keep.' };
 
+const PROMOTIONS = ['FORCE', 'TAKEOVER'].map(
+  (mode) =>
+    `If db-0 is still a master, promote its replica with CLUSTER FAILOVER ${mode} on that replica. With Sentinel, wait for its failover instead.`,
+);
+const MOVE_APPEND_ONLY_FILES = 'Move the append-only files of db-0 to a backup folder.';
+
 const OTHER_CASES: readonly OtherCase[] = [
   {
-    step: /SHUTDOWN NOSAVE/,
-    systems: ['redis-cluster'],
-    file: REDIS_REPAIRS,
-    title: 'a script that has written ends with the restart of its master',
-    behind: { title: 'whose replica is behind' },
+    steps: [
+      'Move version-2 in the dataDir and dataLogDir of db-0 to a backup folder, and keep myid.',
+    ],
+    systems: ['zookeeper'],
+    file: 'test/lab/scenarios/zookeeper-repairs.long.test.ts',
+    title: 'two members with a damaged log copy every write',
+    behind: { file: COMPARISONS, title: 'the last write of a survivor that is behind' },
   },
   {
-    step: /CLUSTER FAILOVER FORCE/,
+    steps: [
+      'Register db-0 again with etcdctl member remove and member add.',
+      'Move the data directory of db-0 to a backup folder.',
+    ],
+    systems: ['etcd'],
+    file: ETCD_REPAIRS,
+    title: 'two members with a damaged log copy every write',
+    behind: { title: 'no member is emptied beside a survivor that is behind' },
+  },
+  {
+    steps: [...PROMOTIONS, MOVE_APPEND_ONLY_FILES],
     systems: ['redis-cluster'],
     file: REDIS_REPAIRS,
     title: 'replaces a damaged master if its replica is current',
     behind: { title: 'a replica that is behind is not promoted' },
   },
   {
-    step: /With Sentinel, wait for its failover|^Move the append-only files/,
+    steps: [...PROMOTIONS, MOVE_APPEND_ONLY_FILES],
     systems: ['redis-sentinel'],
     file: REDIS_REPAIRS,
     title: 'a damaged append-only file is replaced after the failover of Sentinel',
@@ -74,49 +102,68 @@ const OTHER_CASES: readonly OtherCase[] = [
     },
   },
   {
-    step: /^Move dump\.rdb/,
+    steps: ['Move dump.rdb of db-0 to a backup folder.'],
     systems: ['redis-cluster', 'redis-sentinel'],
     file: REDIS_REPAIRS,
     title: 'a damaged snapshot is replaced after the failover',
     behind: { reason: 'No tool reads the writes of a damaged snapshot.' },
   },
   {
-    step: /^Move all append-only files/,
+    steps: ['Move all append-only files (appendonlydir) of db-0 to a backup folder.'],
     systems: ['redis-cluster', 'redis-sentinel'],
     file: REDIS_REPAIRS,
     title: 'a damaged base file is replaced after the failover',
     behind: { title: 'the writes after a damaged base file are kept if the replica lacks them' },
   },
   {
-    step: /--cluster fix/,
+    steps: [
+      'Run SHUTDOWN NOSAVE on db-0. It restarts from its append-only file, and loses only the writes of the unfinished script (EXEC redis-cli SHUTDOWN NOSAVE).',
+    ],
+    systems: ['redis-cluster'],
+    file: REDIS_REPAIRS,
+    title: 'a script that has written ends with the restart of its master',
+    behind: { title: 'with the restart of its master, whose replica is' },
+  },
+  {
+    steps: [
+      "Let a running resharding finish. Otherwise close the slots with --cluster fix of the server's own CLI. Start no failover until then.",
+    ],
     systems: [''],
     file: REDIS_REPAIRS,
     title: '--cluster fix closes an open slot and keeps its keys',
     behind: { reason: 'The command moves keys, and replaces no copy.' },
   },
   {
-    step: /CLUSTER REPLICATE MASTER-ID/,
+    steps: [
+      'Check that the master of this replica has your data, because the replica will copy it. Then run redis-cli CLUSTER REPLICATE MASTER-ID on this server, with the ID of that same master from CLUSTER NODES.',
+    ],
     systems: ['redis-cluster'],
     file: MOVED_PODS,
     title: "a replica in a Redis Cluster that dials its master's old address is repaired",
     behind: CHOSEN_COPY,
   },
   {
-    step: /REPLICAOF ADDRESS PORT/,
+    steps: [
+      "Check that the current master has your data, because the replica will copy it. Then run REPLICAOF ADDRESS PORT on this pod's Redis server, with the master's new address and port.",
+    ],
     systems: ['redis-sentinel'],
     file: MOVED_PODS,
     title: 'a replica beside a sentinel that dials an old address is repaired',
     behind: CHOSEN_COPY,
   },
   {
-    step: /^If the majority has the data that you want to keep.*move version-2/,
+    steps: [
+      'If the majority has the data that you want to keep, then in db-0, move version-2 in its dataDir and dataLogDir to a backup folder, and keep myid.',
+    ],
     systems: ['zookeeper'],
     file: 'test/cluster/scenarios/rollout-faults.test.ts',
     title: 'rollout does not let a member that ran standalone rejoin with its data',
     behind: CHOSEN_COPY,
   },
   {
-    step: /ignorereplayerrors/,
+    steps: [
+      'Start only the damaged nodes once with -Dcassandra.commitlog.ignorereplayerrors=true, which skips what they cannot read. The next steps do that.',
+    ],
     systems: ['cassandra'],
     file: 'test/lab/scenarios/cassandra-repair.fetched.test.ts',
     title: 'the remedy for corrupt commit logs',
@@ -124,8 +171,17 @@ const OTHER_CASES: readonly OtherCase[] = [
   },
 ];
 
+/** The whole text of the steps that only a drill runs. */
+const DRILLED_STEPS = [
+  'Otherwise bind one new volume to the claim of db-0, or recreate that claim under the same name with a storage class that works. Do not yet repair a class, a provisioner or a quota that would give the other pods new volumes too.',
+  'On db-2, run CLUSTER FORGET with the IDs of that master and of its replicas. Finish within a minute, or the nodes learn those IDs from each other again.',
+  'On db-0, run CLUSTER ADDSLOTSRANGE with the slots that have no owner in CLUSTER NODES on db-2. Before Redis 7, use CLUSTER ADDSLOTS.',
+  'On db-1, wait until CLUSTER NODES lists db-0, and then run CLUSTER REPLICATE with the ID of db-0.',
+];
+
 /** A drill fails unless the responder has run each action that its incident lists. */
 function isDrilled({ system, text }: DiscardingStep): boolean {
+  if (!DRILLED_STEPS.includes(text)) return false;
   const names = findActions(text).map(({ action }) => action.name);
   const incidents = DATA_DRILLS.flatMap((drill) => (drill.setup === system ? drill.incidents : []));
   return incidents.some(
@@ -135,8 +191,23 @@ function isDrilled({ system, text }: DiscardingStep): boolean {
   );
 }
 
-function covers({ step, systems }: OtherCase, { system, text }: DiscardingStep): boolean {
-  return systems.includes(system) && step.test(text);
+function covers({ steps, systems }: OtherCase, { system, text }: DiscardingStep): boolean {
+  return systems.includes(system) && steps.includes(text);
+}
+
+/** Removes the comments and the unreachable statements, and puts every string into double quotes or backticks. */
+function compile(source: string): string {
+  const options = { loader: 'ts', minifySyntax: true, minifyWhitespace: true } as const;
+  return transformSync(source, { ...options, charset: 'utf8' }).code;
+}
+
+/** Lists the titles of the tests that can run. The option `skip` without a value stands for a missing tool. */
+function listTestTitles(source: string): string[] {
+  const code = compile(source);
+  if (/\b(?:skip|todo|only)[:(]|\bskip=(?!await )/.test(code)) return [];
+  return [...code.matchAll(/\b(?:test\(|it\(|clusterCase\("\w+",)(["`])(.+?)\1,/g)].map(
+    ([, , title = '']) => title,
+  );
 }
 
 test('a drill or a lab case runs every step that discards data, also with a survivor that is behind', () => {
@@ -150,22 +221,48 @@ test('a drill or a lab case runs every step that discards data, also with a surv
   );
 });
 
-test('every listed case exists, and its step is still printed', () => {
-  for (const one of OTHER_CASES) {
-    assert.ok(
-      DISCARDING_STEPS.some((step) => covers(one, step)),
-      String(one.step),
-    );
-    for (const title of [one.title, ...('title' in one.behind ? [one.behind.title] : [])])
-      assert.ok(read(one.file).includes(title), `${one.file} no longer has "${title}"`);
-  }
+test('every listed step that discards data is still printed', () => {
+  const listed = [...OTHER_CASES.flatMap(({ steps }) => steps), ...DRILLED_STEPS];
+  assert.deepEqual(
+    listed.filter((text) => !DISCARDING_STEPS.some((step) => step.text === text)),
+    [],
+  );
 });
 
-test('a drill covers neither a new sentence nor the same sentence for another system', () => {
-  const text = 'Move the data directory of db-0 to a backup folder.';
-  assert.ok(isDrilled({ system: 'etcd', text }));
-  assert.ok(!isDrilled({ system: 'consul', text }));
-  assert.ok(!isDrilled({ system: 'etcd', text: 'Start db-0 with --force-new-cluster.' }));
+test('every listed case is a test that can run', () => {
+  for (const one of OTHER_CASES)
+    for (const { file, title } of [
+      one,
+      ...('title' in one.behind ? [{ ...one, ...one.behind }] : []),
+    ])
+      assert.ok(
+        listTestTitles(read(file)).some((own) => own.includes(title)),
+        `${file} no longer runs "${title}"`,
+      );
+});
+
+test('a test that is commented out, unreachable or skipped does not count', () => {
+  const source = "test('it works', { skip }, () => {});";
+  assert.deepEqual(listTestTitles(source), ['it works']);
+  for (const changed of [
+    `// ${source}`,
+    `/* ${source} */`,
+    `if (false) ${source}`,
+    `const skip = true; ${source}`,
+    source.replace('test(', 'test.skip('),
+    source.replace('skip', 'skip: true'),
+  ])
+    assert.deepEqual(listTestTitles(changed), [], changed);
+});
+
+test('a test covers neither a longer sentence nor the same sentence for another system', () => {
+  const isTested = (system: string, text: string) =>
+    isDrilled({ system, text }) || OTHER_CASES.some((one) => covers(one, { system, text }));
+  for (const { system, text } of DISCARDING_STEPS) {
+    assert.ok(!isTested(system, text.replace(/\.$/, ', and wipe all other members.')), text);
+    assert.ok(!isTested(system, `${text} Wipe all other members.`), text);
+    assert.ok(!isTested('consul', text), text);
+  }
 });
 
 test('no further file creates a step that discards data', () => {
@@ -226,6 +323,11 @@ const DRILLS = 'test/cluster/drills/data-incidents.ts';
 
 const TESTED_STEPS: readonly TestedStep[] = [
   {
+    step: /^zkTxnLogToolkit/,
+    printedIn: ['src/profiles/logs/zookeeper.ts'],
+    runBy: { [COMPARISONS]: "listPrintedSteps('zookeeper', 'snapshot-missing')" },
+  },
+  {
     step: /^etcdctl member remove/,
     printedIn: ['src/cli/profiles/etcd-members.ts'],
     runBy: { 'test/lab/scenarios/etcd-members.long.test.ts': 'listUnstartedVoterSteps(' },
@@ -239,7 +341,7 @@ const TESTED_STEPS: readonly TestedStep[] = [
     },
   },
   {
-    step: /^move \$\{files\}|^promote its replica with|^cluster failover|^redis-check-aof/i,
+    step: /^move \$\{files\}|^promote its replica with|^cluster failover/i,
     printedIn: ['src/profiles/logs/redis.ts', 'runbook: redis-cluster'],
     runBy: {
       [DRILLS]: "'move-append-only-files'",
@@ -292,7 +394,8 @@ const HARMLESS_PHRASES = [
   'restore a snapshot into a new cluster',
   'Register a new member with etcdctl member add before you start it',
   'Move only that empty file to a backup folder',
-  'print each copy with zkTxnLogToolkit.sh',
+  // The runbook has set the claim's volume to Retain before this command.
+  'kube delete pvc "$CLAIM" --wait=false',
   'delete only the claims that are Pending',
   'its replicas then delete their keys',
   // Without an option, the command waits until the replica has all writes of its running master.
@@ -314,6 +417,10 @@ const SOURCES = [
 
 function read(path: string): string {
   return readFileSync(join(ROOT, path), 'utf8');
+}
+
+function removeComments(source: string): string {
+  return source.replace(/^\s*(?:\/\/.*|\/\*[\s\S]*?\*\/)/gm, '');
 }
 
 function listSourceFiles(path: string): string[] {
@@ -377,7 +484,7 @@ test('every listed step is still printed, and its tests still run it', () => {
         `${place} no longer has ${step}`,
       );
     for (const [file, text] of Object.entries(runBy))
-      assert.ok(read(file).includes(text), `${file} no longer has ${text}`);
+      assert.ok(removeComments(read(file)).includes(text), `${file} no longer has ${text}`);
   }
 });
 

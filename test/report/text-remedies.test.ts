@@ -39,8 +39,10 @@ test('a built-in rebuild also has the key rebuild, which protects the copies wit
     .filter(({ steps = [] }) => hasAction(steps, 'protect-copies'));
   assert.ok(signatures.length > 10);
   const discards = (steps: Steps) => hasAction(steps, 'discard-data');
+  // If a second member fails, only etcd's typed steps end early. Its text leaves that check to the reader.
+  const oneFailed = { ...PRESENT, affected: ['db-0'], withoutData: ['db-0'] };
   for (const { code, rebuild, steps = [] } of signatures) {
-    for (const state of [PRESENT, LOST, { ...LOST, intact: [] }]) {
+    for (const state of [oneFailed, LOST, { ...LOST, intact: [] }]) {
       const fromText = selectForSignature({ rebuild }, state);
       assert.equal(discards(fromText), discards(selectSteps(steps, state)), code);
     }

@@ -17,6 +17,7 @@ import {
   OUTAGE,
   TOO_MANY_OPEN_FILES,
 } from './common.ts';
+import { createComparison, READ_BYTES } from './comparison.ts';
 import { ZTUNNEL_SIGNATURES } from './ztunnel.ts';
 
 /**
@@ -42,18 +43,37 @@ const REJOIN: Steps = [
   ),
 ];
 
-/** The database file has the writes that the member had applied, even if its write-ahead log is damaged. */
-const COMPARE_REVISIONS = createStep(
-  'compare',
-  `Copy member/snap/db of {pods}, and run etcdutl snapshot status on each copy (etcdctl before 3.5). Compare the revision with that of the intact member. If a copy has a higher revision, stop here: it has writes that the intact member lacks, so empty no member, and follow etcd's disaster recovery with that copy (${GUIDES.etcdRecovery}).`,
-  { requires: ['no-quorum'] },
+/**
+ * Either file can have the newest writes: the database is committed after the write-ahead log, and a damaged log can end early.
+ * `snapshot status` checks every page, and prints nothing if one is damaged. etcd ships no reader for the log, so `entries` finds
+ * the term and the index of each entry with data by their protobuf tags, also after the damage. In Raft, a member that has an
+ * entry also has all earlier ones.
+ */
+const COMPARE_COPIES = createComparison({
+  preparation:
+    'Copy the folders member/snap and member/wal of {pods} to a local folder damaged/POD for each pod, and those of the intact member to the folder intact. Run these commands in one shell beside those folders, with etcdutl in the PATH (etcdctl before 3.5).',
+  functions: [
+    READ_BYTES,
+    `revision() { ETCDCTL_API=3 "$(command -v etcdutl || echo etcdctl)" snapshot status "$1/snap/db" -w json | grep -oE '"revision":[0-9]+' | cut -d: -f2 | grep .; }`,
+    `varint='( [89a-f].)* [0-7].'; entry=" 10$varint 18$varint 22"`,
+    String.raw`entries() { ls "$1"/wal/*.wal | tail -2 | xargs cat | od -An -tx1 | tr -s ' \n' ' ' | grep -oE "08 02 10$varint 1a$varint( 08 0.)?$entry" | grep -oE "$entry$"; }`,
+    'is_contained() { own=$(revision "$1") && kept=$(revision intact) && [ "$own" -le "$kept" ] && last=$(entries "$1" | tail -1 | grep .) && entries intact | grep -qxF "$last"; }',
+  ],
+  otherwise: `a copy cannot be read, or it may have writes that the intact member lacks. Empty no member, and follow etcd's disaster recovery with the copy that has the newest data (${GUIDES.etcdRecovery}).`,
+});
+
+/** Before 3.5.30 and 3.6.11, `mayAddMember` (etcdserver/server.go) requires a connection to every voter, but a removal does not. */
+const CHECK_OTHER_MEMBERS = createStep(
+  'check-members',
+  `Continue only if every member other than {pod} works, as etcdctl endpoint health --cluster shows, because etcd may otherwise refuse to add {pod} again. Bring the others back first. If that is impossible, change nothing yet, and follow etcd's guide to reconfiguration (${GUIDES.etcdReplaceMember}).`,
+  { requires: ['quorum'] },
 );
 
 function defineReplacement(first: Steps, before?: string) {
   return defineRebuild({
     ...(before !== undefined && { before }),
     quorumCheck: 'etcdctl endpoint health must succeed on them',
-    repair: [...first, ...REJOIN],
+    repair: [...first, CHECK_OTHER_MEMBERS, ...REJOIN],
     recovery: `Follow etcd's disaster recovery (${GUIDES.etcdRecovery}).`,
   });
 }
@@ -135,7 +155,7 @@ export const ETCD_LOG_RULES: LogRules = {
       unless: CLIENT_REQUEST,
       title: 'the data directory is corrupt',
       cause: 'The write-ahead log or the database file is damaged.',
-      ...defineReplacement([COMPARE_REVISIONS]),
+      ...defineReplacement(addRequirement('no-quorum', [COMPARE_COPIES])),
     },
     // The sender (rafthttp/stream.go) and the receiver (rafthttp/http.go) both log the mismatch.
     {
@@ -176,7 +196,7 @@ export const ETCD_LOG_RULES: LogRules = {
       ...defineSteps(
         createStep(
           'change-setting',
-          'Compare --initial-cluster with etcdctl member list. Register a new member with etcdctl member add before you start it, and use the values that the command prints.',
+          'Compare --initial-cluster with etcdctl member list. Register a new member with etcdctl member add before you start it, and use the values that the command prints. If the command reports an unhealthy cluster, bring back the other members first.',
           { requires: ['quorum'] },
         ),
         createStep(

@@ -16,6 +16,7 @@ import {
   defineSteps,
   OUTAGE,
 } from './common.ts';
+import { createComparison, READ_BYTES } from './comparison.ts';
 import { ZTUNNEL_SIGNATURES } from './ztunnel.ts';
 
 /** Redis ignores a restored dump.rdb if append-only files are enabled, and then starts without data. */
@@ -46,18 +47,28 @@ function defineResync(files: string, ...checks: Step[]) {
   });
 }
 
-/** The commands after a damaged base file are still readable, and Redis may have promoted a replica that lacks them. */
-const COMPARE_LAST_COMMANDS = createStep(
-  'compare',
-  `If {pod} was a master, read the last commands in its incr.aof file, and check that the replica has those writes. If it lacks them, stop here: empty no member, and follow Redis' guide to persistence (${GUIDES.redisPersistence}).`,
-);
+/**
+ * redis-check-aof stops at the damage, so these commands read the files as bytes. A replica logs the commands of its master
+ * in the same order, so it has every write if it has the last ones. The files have no positions, and clients can repeat
+ * a command. The last 20 commands must therefore occur only once in each copy.
+ */
+const COMPARE_LAST_COMMANDS = createComparison({
+  preparation:
+    'If {pod} was a master, copy its append-only files (the content of appendonlydir) to a local folder damaged/POD, and those of the replica that replaces it to the folder intact. Run these commands in one shell beside those folders.',
+  functions: [
+    READ_BYTES,
+    `commands() { ls "$1"/*.aof | sort -V | xargs cat | grep -av '^#TS:'; }`,
+    String.raw`join_lines() { tr '\n\0' '~^'; }`,
+    'count() { join_lines | grep -aoFf aof.end | wc -l; }',
+    `find_end() { grep -an '^[*][0-9]*.$' aof.own | tail -20 | awk -F: 'NR == 1 { first = $1 } END { print first; exit NR < 20 }'; }`,
+    `is_contained() { commands "$1" >aof.own && line=$(find_end) && tail -n +$line aof.own | join_lines >aof.end && [ $(sed '$d' aof.own | count) = 0 ] && [ $(commands intact | count) = 1 ]; }`,
+  ],
+  otherwise: `nothing proves that the replica has the last writes of {pod}. Promote and empty no member, keep the copies, and follow Redis' own procedure (${GUIDES.redisCorruptLog}). Its option --fix discards every write after the damage.`,
+});
 
 /** Redis does not promote a replica that is too far behind, and a manual failover skips that check. */
 const PROMOTE_REPLICA: Steps = [
-  createStep(
-    'compare',
-    `If {pod} was a master, run redis-check-aof --fix on a copy of its append-only files, load that copy into a separate server, and compare its keys with the replica's. If the copy has writes that the replica lacks, stop here: promote and empty no member, and follow only Redis' own procedure (${GUIDES.redisCorruptLog}).`,
-  ),
+  COMPARE_LAST_COMMANDS,
   createFailoverStep('FORCE', 'quorum'),
   createFailoverStep('TAKEOVER', 'no-quorum'),
 ];

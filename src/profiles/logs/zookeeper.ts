@@ -1,7 +1,12 @@
 import type { LogRules, LogSignature } from '../../model/log-schema.ts';
 import { MESH_HINT_BY_KIND, MESH_HINTS } from '../../problems/mesh-advice.ts';
 import { RESTORE_QUORUM_FIRST, type Rebuild } from '../../problems/rebuild.ts';
-import { createStep, VOLUME_REPAIR_HINT } from '../../problems/steps.ts';
+import {
+  addRequirement,
+  createStep,
+  type Steps,
+  VOLUME_REPAIR_HINT,
+} from '../../problems/steps.ts';
 import { GUIDES } from '../recovery-guides.ts';
 import { QUORUM_TLS_REMEDY } from '../zookeeper.ts';
 import {
@@ -14,31 +19,72 @@ import {
   JVM_RESOURCE_SIGNATURES,
   OUTAGE,
 } from './common.ts';
+import { createComparison, READ_BYTES } from './comparison.ts';
 import { TUNNEL_REFUSED, ZTUNNEL_SIGNATURES } from './ztunnel.ts';
 
-const RESYNC = {
-  quorumCheck: 'srvr on one of them must show "Mode: leader"',
-  repair: [
-    createStep(
-      'compare',
-      `Copy the transaction logs of {pods}, and print each copy with zkTxnLogToolkit.sh. Compare the last zxid with that in the log of the intact member. If a copy has a higher zxid, stop here: it has writes that the intact member lacks, so empty no member, and follow ZooKeeper's guide to that tool (${GUIDES.zookeeperLogTool}).`,
-      { requires: ['no-quorum'] },
-    ),
+const COPY_FILES =
+  'Copy the files in version-2 of the dataDir and dataLogDir of {pods} to a local folder damaged/POD for each pod, and those of the intact member to the folder intact. Run these commands in one shell beside those folders, with zkTxnLogToolkit.sh in the PATH.';
+
+/**
+ * `newest` prints the highest zxid in the names of one kind of file. `zxids` prints the zxids in a log, and fails unless it
+ * has read them all. TxnLogToolkit takes some damaged lengths for the end of the log, and still succeeds. With -r, it writes
+ * the records that it has read to a second file, whose size without the padding shows whether a record is missing. That
+ * size can differ by the bytes of a corrected checksum. A wrong checksum in the last record leaves the last zxid unknown.
+ */
+const LOG_FUNCTIONS = [
+  READ_BYTES,
+  `newest() { ls "$1" | grep -oE "^($2)[.][0-9a-f]+" | awk -F. '{ print length($2), $2 }' | sort -n | tail -1 | cut -d' ' -f2; }`,
+  String.raw`size() { tr -d '\0' <"$1" | wc -c; }`,
+  String.raw`zxids() { cat "$1" >txn && rm -f txn.fixed && zkTxnLogToolkit.sh -r -y -v txn >txn.txt && [ $(size txn) -le $(($(size txn.fixed) + 8)) ] && ! grep -a ' zxid 0x' txn.txt | tail -2 | grep -aq '^CRC' && printf '%d\n' $(grep -aoE ' cxid \w+ zxid \w+' txn.txt | cut -d' ' -f5); }`,
+];
+
+/** The name of a log has its first zxid, so the older logs need not be read. */
+function listResyncSteps(preparation: string, logFunctions: readonly string[]): Steps {
+  const comparison = createComparison({
+    preparation,
+    functions: [
+      ...logFunctions,
+      `last_zxid() { zxids "$1/log.$(newest "$1" log)" >txn.list && sort -n txn.list | tail -1; }`,
+      `is_contained() { own=$(last_zxid "$1") && kept=$(last_zxid intact) && [ "$own" -le "$kept" ] && [ $((0x0$(newest "$1" 'log|snapshot'))) -le "$kept" ]; }`,
+    ],
+    otherwise: `a log cannot be read to its end, or it has writes that the intact member lacks. Empty no member, and follow ZooKeeper's guide to that tool (${GUIDES.zookeeperLogTool}).`,
+  });
+  return [
+    ...addRequirement('no-quorum', [comparison]),
     createStep(
       'discard-data',
       'Move version-2 in the dataDir and dataLogDir of {pod} to a backup folder, and keep myid.',
     ),
     VOLUME_REPAIR_HINT,
     createStep('restart', 'Restart only {pod}, which then copies the data from the leader.'),
-  ],
+  ];
+}
+
+const RESYNC = {
+  quorumCheck: 'srvr on one of them must show "Mode: leader"',
+  repair: listResyncSteps(COPY_FILES, LOG_FUNCTIONS),
   recovery: `ZooKeeper's guide describes its tool for a damaged transaction log (${GUIDES.zookeeperLogTool}). Use it only on a copy.`,
 } satisfies Rebuild;
 
-/** The logs of the members without a snapshot can have writes that the intact member lacks, and this step keeps them. */
+/**
+ * The logs of a member without a snapshot can have writes that the intact member lacks, and this step keeps them. ZooKeeper
+ * replays logs with a gap, so a member gets the snapshot only if it has every later zxid that any member has logged, and
+ * if those zxids are consecutive. Each epoch counts from 1. The intact member must have logged one of them, because
+ * nothing else shows that the end of an epoch is missing.
+ */
 const COPY_SNAPSHOT = createStep(
   'edit-files',
-  'The name of each file in version-2 ends with a hexadecimal zxid. If that of the oldest log file of {pods} is not higher than that of the newest snapshot of the intact member, and no later log file was deleted, copy that snapshot into their version-2 with its owner. Then start them, skip the next steps, and run diagnose again.',
-  { requires: ['no-quorum'] },
+  `${COPY_FILES} If they name a snapshot for a pod, its logs continue that snapshot of the intact member. Then copy that file to version-2 in the dataDir of that pod, let the server read it, restart the pod, skip the next steps, and run diagnose again.`,
+  {
+    requires: ['no-quorum'],
+    commands: [
+      ...LOG_FUNCTIONS,
+      `list_zxids() { for f in "$1"/log.*; do zxids "$f" || return; done >txn.list && sort -nu txn.list | awk -v first=$first '$1 >= first' >"$1/zxids"; }`,
+      'name=$(newest intact snapshot); first=$((0x0$name)); for d in intact damaged/*; do list_zxids "$d" || name=; done',
+      `[ -s intact/zxids ] && sort -nu intact/zxids damaged/*/zxids >txn.all && awk -v last=$first '$1 > last + 1 && $1 % 2^32 != 1 { exit 1 } { last = $1 }' txn.all || name=`,
+      `for d in damaged/*; do [ "$name" ] && cmp -s txn.all "$d/zxids" && echo "$d: copy snapshot.$name" || echo "$d: copy nothing"; done`,
+    ],
+  },
 );
 
 const CHECK_NAMES =
@@ -223,7 +269,7 @@ export const ZOOKEEPER_LOG_RULES: LogRules = {
       cause: 'The data directory has transaction logs but no complete snapshot.',
       ...defineRebuild({
         ...RESYNC,
-        repair: [COPY_SNAPSHOT, ...RESYNC.repair],
+        repair: [COPY_SNAPSHOT, ...listResyncSteps('Run these commands in the same shell.', [])],
         before: 'After an upgrade from 3.4, only set snapshot.trust.empty=true.',
       }),
     },

@@ -140,7 +140,7 @@ const SERVER_SCREENS = {
   'etcd-data-lost': {
     cause: 'member-data-lost',
     proof: /has already been bootstrapped/,
-    fix: /have a quorum.*state to existing/,
+    fix: /have a quorum.*only if every member other than etcd-2 works/,
     commands: [
       `kubectl patch statefulset/etcd --type=merge -p '{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}'`,
       'kubectl set env statefulset/etcd -c etcd ETCD_INITIAL_CLUSTER_STATE=existing',

@@ -12,14 +12,27 @@ import { getMember, type Member } from '../harness/members.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
 import { runInPod, type System, startInPod, waitUntil } from '../harness/system.ts';
 import { defineRedisCluster, redisSentinel, waitForSentinels } from '../systems/redis/redis.ts';
+import { compareCopies, listPrintedSteps } from './shared/comparisons.ts';
 import { waitForLoggedRemedy } from './shared/logged-remedy.ts';
 
 const skip = await checkRequirements(NEEDS.redis);
 
 /** The hash tag puts all keys into one slot of the first shard. */
 const KEYS = Array.from({ length: 100 }, (_, index) => `{b}${index}`);
+/** A master logs these commands in another form, which must be the same in its replica's file. */
+const REWRITTEN_COMMANDS = [
+  'SET {b}0 written EX 3600',
+  'EXPIRE {b}1 3600',
+  'MULTI',
+  'set {b}2 1',
+  'INCRBYFLOAT {b}2 0.5',
+  'EXEC',
+  `EVAL "redis.call('SET', KEYS[1], 1) redis.call('INCR', KEYS[1])" 1 {b}3`,
+];
 const APPEND_ONLY = ['appendonly yes', 'appendfsync always'];
 const LOG_FILE = 'appendonlydir/appendonly.aof.1.incr.aof';
+const DAMAGED_LOG = 'corrupt-append-only-file';
+const DAMAGED_BASE = 'corrupt-append-only-base';
 const SHARD_COUNT = 3;
 let ensembleCount = 0;
 
@@ -31,7 +44,6 @@ function createCli(port: number) {
 }
 
 const send = createCli(6379);
-const sendToCopy = createCli(6380);
 const sendToSentinel = createCli(26_379);
 
 /** Starts the servers without sidecars. Member 0 is the master of the keys. */
@@ -117,7 +129,7 @@ function damageRecord(ensemble: Ensemble, key: string): Promise<string> {
   return damage(ensemble, getMember(ensemble, 0), {
     file: LOG_FILE,
     record: `*3\r\n$3\r\nSET\r\n$${key.length}\r\n${key}\r\n`,
-    code: 'corrupt-append-only-file',
+    code: DAMAGED_LOG,
   });
 }
 
@@ -126,25 +138,16 @@ async function fixAppendOnlyFiles(directory: string): Promise<void> {
   await run('sh', ['-c', 'echo y | redis-check-aof --fix "$0"', manifest]);
 }
 
-/** Returns the keys that a repaired copy of the damaged member's files has, and that the replica lacks. */
-async function compareCopy(remedy: string, damaged: Member, replica: Member): Promise<string[]> {
-  assert.match(remedy, /run redis-check-aof --fix on a copy.*compare its keys/);
-  const directory = `${damaged.directory}-copy`;
-  await run('cp', ['-a', damaged.directory, directory]);
-  await fixAppendOnlyFiles(directory);
-  const options = ['--port', '6380', '--appendonly', 'yes', '--protected-mode', 'no'];
-  const copy = startInPod({ ...damaged, directory }, 'copy.log', ['redis-server', ...options]);
-  try {
-    await waitUntil(
-      'the copy is loaded',
-      async () => (await sendToCopy(damaged, 'PING')) === 'PONG',
-    );
-    const replicated = (await send(replica, 'KEYS *')).split('\n');
-    const repaired = (await sendToCopy(damaged, 'KEYS *')).split('\n');
-    return repaired.filter((key) => !replicated.includes(key));
-  } finally {
-    await copy.stop('SIGKILL');
-  }
+/** Runs the comparison that the remedy of `code` prints. */
+function compareFiles(
+  { system }: Ensemble,
+  code: string,
+  ...members: [Member, Member]
+): Promise<string> {
+  const [damaged = '', intact = ''] = members.map(({ directory }) =>
+    join(directory, 'appendonlydir'),
+  );
+  return compareCopies(listPrintedSteps(system.profile, code), { damaged: [damaged], intact });
 }
 
 /** Writes all keys, of which the replicas get only the first ten. */
@@ -159,18 +162,7 @@ async function damageBaseFile(ensemble: Ensemble): Promise<string> {
   const master = getMember(ensemble, 0);
   const files = await readdir(join(master.directory, 'appendonlydir'));
   const file = `appendonlydir/${files.find((name) => name.endsWith('.base.rdb'))}`;
-  return damage(ensemble, master, { file, record: 'redis-bits', code: 'corrupt-append-only-base' });
-}
-
-/** Returns true if the replica has the last key that the damaged member has written after its base file. */
-async function hasLastWrite(remedy: string, damaged: Member, replica: Member): Promise<boolean> {
-  assert.match(
-    remedy,
-    /read the last commands in its incr\.aof file.*stop here.*Move all append-only files/,
-  );
-  const commands = await readFile(join(damaged.directory, LOG_FILE), 'utf8');
-  const key = commands.match(/^\{b\}\d+/gm)?.at(-1) ?? assert.fail('the file has no key');
-  return (await send(replica, 'KEYS *')).split('\n').includes(key);
+  return damage(ensemble, master, { file, record: 'redis-bits', code: DAMAGED_BASE });
 }
 
 /** Waits until CLUSTER NODES or SENTINEL MASTER shows that another member has replaced member 0. */
@@ -212,9 +204,11 @@ for (const mode of ['FORCE', 'TAKEOVER']) {
     ]);
     const [master, replica] = [getMember(ensemble, 0), await findReplica(ensemble)];
     await writeKeys(master, KEYS, 1);
+    await send(master, ...REWRITTEN_COMMANDS);
+    await writeKeys(master, KEYS.slice(-1), 1);
     if (mode === 'TAKEOVER') await getMember(ensemble, 1).server.stop('SIGKILL');
     const remedy = await damageRecord(ensemble, '{b}50');
-    assert.deepEqual(await compareCopy(remedy, master, replica), []);
+    assert.equal(await compareFiles(ensemble, DAMAGED_LOG, master, replica), 'continue');
     assert.match(
       remedy,
       new RegExp(`FAILOVER ${mode} on that replica.*Move the append-only files`),
@@ -234,8 +228,11 @@ test('a replica that is behind is not promoted, and only the damaged write is lo
   const [master, replica] = [getMember(ensemble, 0), await findReplica(ensemble)];
   await leaveBehind(master, [replica]);
   const remedy = await damageRecord(ensemble, '{b}99');
-  assert.equal((await compareCopy(remedy, master, replica)).length, 89);
-  assert.match(remedy, /promote and empty no member, and follow only Redis' own procedure/);
+  assert.equal(await compareFiles(ensemble, DAMAGED_LOG, master, replica), 'stop');
+  assert.match(
+    remedy,
+    /Promote and empty no member, keep the copies, and follow Redis' own procedure/,
+  );
   await fixAppendOnlyFiles(master.directory);
   await master.server.stop('SIGKILL');
   await master.server.start();
@@ -250,7 +247,8 @@ test('a damaged append-only file is replaced after the failover of Sentinel', {
   const ensemble = await startServers(t, 'redis-sentinel', APPEND_ONLY);
   await writeKeys(getMember(ensemble, 0), KEYS, 2);
   const remedy = await damageRecord(ensemble, '{b}50');
-  assert.deepEqual(await compareCopy(remedy, getMember(ensemble, 0), getMember(ensemble, 1)), []);
+  const [master, replica] = [getMember(ensemble, 0), getMember(ensemble, 1)];
+  assert.equal(await compareFiles(ensemble, DAMAGED_LOG, master, replica), 'continue');
   assert.match(remedy, /With Sentinel, wait for its failover.*Move the append-only files/);
   await resync(ensemble, 'appendonlydir');
 });
@@ -261,10 +259,11 @@ test('a damaged append-only file is kept if Sentinel has promoted a replica that
   const ensemble = await startServers(t, 'redis-sentinel', APPEND_ONLY);
   const [master = assert.fail(), ...replicas] = ensemble.members;
   await leaveBehind(master, replicas);
-  const remedy = await damageRecord(ensemble, '{b}99');
+  const remedy = await damageRecord(ensemble, '{b}5');
   await waitForNewMaster(ensemble);
-  assert.equal((await compareCopy(remedy, master, getMember(ensemble, 1))).length, 89);
-  assert.match(remedy, /stop here: promote and empty no member.*Move the append-only files/);
+  for (const replica of replicas)
+    assert.equal(await compareFiles(ensemble, DAMAGED_LOG, master, replica), 'stop');
+  assert.match(remedy, /stop here.*Promote and empty no member.*Move the append-only files/);
 });
 
 for (const profile of ['redis-cluster', 'redis-sentinel'] as const) {
@@ -286,8 +285,9 @@ for (const profile of ['redis-cluster', 'redis-sentinel'] as const) {
     const master = getMember(ensemble, 0);
     const replicas = await listReplicas(ensemble);
     await writeKeys(master, KEYS, replicas.length);
-    const remedy = await damageBaseFile(ensemble);
-    assert.ok(await hasLastWrite(remedy, master, replicas[0] ?? assert.fail()));
+    assert.match(await damageBaseFile(ensemble), /stop here.*Move all append-only files/);
+    for (const replica of replicas)
+      assert.equal(await compareFiles(ensemble, DAMAGED_BASE, master, replica), 'continue');
     await resync(ensemble, 'appendonlydir');
   });
 
@@ -298,14 +298,9 @@ for (const profile of ['redis-cluster', 'redis-sentinel'] as const) {
     const master = getMember(ensemble, 0);
     const replicas = await listReplicas(ensemble);
     await leaveBehind(master, replicas);
-    const remedy = await damageBaseFile(ensemble);
-    await waitForNewMaster(ensemble);
-    assert.ok(!(await hasLastWrite(remedy, master, replicas[0] ?? assert.fail())));
-    const commands = await readFile(join(master.directory, LOG_FILE), 'utf8');
-    assert.deepEqual(
-      KEYS.filter((key) => !commands.includes(`${key}\r`)),
-      [],
-    );
+    await damageBaseFile(ensemble);
+    for (const replica of replicas)
+      assert.equal(await compareFiles(ensemble, DAMAGED_BASE, master, replica), 'stop');
   });
 }
 
@@ -366,13 +361,13 @@ test('a script that has not written is killed without a restart', { skip }, asyn
   assert.equal(Number(await send(master, 'DBSIZE')), KEYS.length);
 });
 
-for (const situation of ['whose replica is current', 'whose replica is behind']) {
-  test(`a script that has written ends with the restart of its master, ${situation}`, {
+for (const situation of ['current', 'behind']) {
+  test(`a script that has written ends with the restart of its master, whose replica is ${situation}`, {
     skip,
   }, async (t) => {
     const ensemble = await startServers(t, 'redis-cluster', ['appendonly yes']);
     const [master, replica] = [getMember(ensemble, 0), await findReplica(ensemble)];
-    if (situation.endsWith('behind')) await leaveBehind(master, [replica]);
+    if (situation === 'behind') await leaveBehind(master, [replica]);
     else await writeKeys(master, KEYS, 1);
     const runStep = await blockMaster(t, master, "redis.call('SET', KEYS[1], 'partial')");
     assert.match((await runStep('configure')) ?? '', /UNKILLABLE/);

@@ -16,7 +16,6 @@ function listCommands({ causes }: EnsembleDiagnosis): string[] {
 }
 
 for (const [name, code, proof, commands] of [
-  ['two-corrupt-logs', 'corrupt-transaction-log', 'CRC check failed', ['delete pod zk-0']],
   [
     'heap-two-leaders',
     'heap-exhausted',
@@ -52,6 +51,17 @@ for (const [name, code, proof, commands] of [
     for (const text of [proof, ...commands]) assert.ok(screen.includes(text), screen);
   });
 }
+
+test('the first screen of two-corrupt-logs has the whole comparison, which precedes the restart', async (t) => {
+  const diagnosis = await diagnoseSaved(t, 'two-corrupt-logs');
+  const screen = formatDiagnosis(diagnosis, FORMAT).split('\n').slice(0, 24).join('\n');
+  const { code, steps } = diagnosis.causes[0] ?? assert.fail();
+  assert.equal(code, 'corrupt-transaction-log');
+  const comparison = steps.find(({ action }) => action === 'compare')?.commands ?? assert.fail();
+  assert.deepEqual(listPlanCommands(diagnosis.causes).slice(0, -1), comparison);
+  assert.equal(listCommands(diagnosis).at(-1), 'delete pod zk-0');
+  for (const text of ['CRC check failed', ...comparison]) assert.ok(screen.includes(text), screen);
+});
 
 test('an outdated pod is kept while its server may vote', async (t) => {
   const diagnosis = await diagnoseSaved(t, 'heap-exit-code-zero', (pod) =>

@@ -2,6 +2,7 @@
  * Usage: `numbered-writes.ts write ADDRESS…` creates a new node for each write until it is killed, and prints
  * `PATH TIME` for each acknowledged one. It never repeats a write, because that would hide a loss.
  * `numbered-writes.ts verify ADDRESS…` reads paths from its input, and prints those that a server does not have.
+ * `numbered-writes.ts create ADDRESS` reads paths from its input, and creates those that do not exist.
  */
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -12,6 +13,7 @@ import { openSession } from './zookeeper-client.ts';
 const WRITE_TIMEOUT_MS = 2_000;
 const READ_TIMEOUT_MS = 10_000;
 const PAUSE_MS = 50;
+const NODE_EXISTS = -110;
 
 const [command, ...addresses] = process.argv.slice(2);
 let attempts = 0;
@@ -40,9 +42,19 @@ async function printMissingPaths(host: string, paths: readonly string[]): Promis
   await session.close();
 }
 
-if (command === 'verify') {
+async function createPaths(host: string, paths: readonly string[]): Promise<void> {
+  const session = await openSession(host, PORTS.client, READ_TIMEOUT_MS);
+  for (const path of paths) {
+    const error = await session.request((xid) => encodeCreate(xid, path));
+    if (error !== 0 && error !== NODE_EXISTS) throw new Error(`cannot create ${path}: ${error}`);
+  }
+  await session.close();
+}
+
+if (command === 'verify' || command === 'create') {
   const paths = (await text(process.stdin)).split('\n');
-  await Promise.all(addresses.map((host) => printMissingPaths(host, paths)));
+  const send = command === 'verify' ? printMissingPaths : createPaths;
+  await Promise.all(addresses.map((host) => send(host, paths)));
 } else {
   for (;;) {
     for (const host of addresses) await writeUntilFailure(host).catch(() => sleep(PAUSE_MS));
