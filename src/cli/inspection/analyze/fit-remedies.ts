@@ -65,7 +65,7 @@ export function fitRemedy(
   const withoutVolume = members.filter(lacksVolume).map(({ name }) => name);
   const needsVolume = startsNewPods && withoutVolume.length > 0 && cluster.quorum !== 'present';
   const steps = selectSteps(
-    needsVolume ? limitNewVolumes(cause.steps, cluster, context) : cause.steps,
+    addVolumeHint(needsVolume ? limitNewVolumes(cause.steps, cluster, context) : cause.steps),
     {
       ...cluster,
       code,
@@ -78,6 +78,18 @@ export function fitRemedy(
     },
   );
   return { ...cause, steps };
+}
+
+const VOLUME_RETURN_HINT =
+  'The runbook section "Restoring a retained volume" has the commands (quorum-probe explain restoring-a-retained-volume).';
+
+/** The step itself has no commands, because `diagnose` does not read the volumes, and only a person can choose among several. */
+function addVolumeHint(steps: Steps): Steps {
+  return steps.map((step) =>
+    step.text === RETURN_VOLUMES.text
+      ? { ...step, text: `${step.text} ${VOLUME_RETURN_HINT}` }
+      : step,
+  );
 }
 
 /** The usual steps give all waiting pods a volume at once, and each new volume is empty. */
