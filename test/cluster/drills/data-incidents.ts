@@ -3,10 +3,12 @@ import assert from 'node:assert/strict';
 import { TARGET } from '../acceptance/deployment.ts';
 import { startFaultInjector } from '../harness/fault-injector.ts';
 import { deletePods } from '../harness/pod-deletion.ts';
+import { connectToOthers } from './actions/etcd.ts';
 import {
   alterTransaction,
   damageRecord,
   deleteClaims,
+  findVolumeFolder,
   hasLoggedDigestMismatch,
   mapReplicas,
   runRedisCli,
@@ -87,6 +89,27 @@ const TWO_CORRUPT_LOGS = defineCorruptLogs(
   ['move-version-2', 'move-version-2'],
 );
 
+/** Only the two members without a snapshot have the newest writes, so neither may be emptied. */
+export const SNAPSHOTS_DELETED: Incident = {
+  title: `two members lose their snapshots${BEHIND}`,
+  alert: 'QuorumLost',
+  headline: /No quorum.*snapshot/,
+  cause: 'snapshot-missing',
+  isSurvivorBehind: true,
+  actions: ['back-up-kept-members', 'copy-snapshot'],
+  async inject(deployment) {
+    await deployment.waitForWrites();
+    await leaveSurvivorBehind(deployment, async () => {
+      for (const pod of DAMAGED)
+        await deployment.shell.run(
+          `rm ${await findVolumeFolder(deployment, pod)}/version-2/snapshot.*`,
+        );
+      await deployment.withoutWrites(() => deletePods(deployment.namespace, ...DAMAGED));
+    });
+    return { kept: SURVIVOR };
+  },
+};
+
 /** The numbers of znodes stay equal, so only the servers' digests show the difference. */
 const ONE_DIVERGED: Incident = {
   title: 'a member returns with one znode that differs',
@@ -149,6 +172,38 @@ const TWO_DELETED_CLAIMS = defineLostClaims({
   actions: ['back-up-kept-members', 'move-data-directory', 'register-member'],
 });
 
+async function registerFourthVoter({ shell }: LoadedDeployment): Promise<void> {
+  const etcdctl = await connectToOthers(shell, SURVIVOR);
+  await etcdctl('member add db-3 --peer-urls http://db-3.db-headless:2380');
+}
+
+/** The alert waits for 15 minutes. */
+const MARGIN_PAGE_MS = 20 * 60_000;
+
+const VOTER_NEVER_STARTED: Incident = {
+  title: 'a fourth voter is registered and never starts',
+  alert: 'QuorumMarginZero',
+  pageWithinMs: MARGIN_PAGE_MS,
+  headline: /db-3 is a voter, but it has no pod/,
+  cause: 'voter-never-started',
+  actions: ['remove-unstarted-voter'],
+  inject: (deployment) => registerFourthVoter(deployment).then(() => ({})),
+};
+
+const VOTER_NEVER_STARTED_AND_CLAIM_DELETED: Incident = {
+  title: `${VOTER_NEVER_STARTED.title}, and a member loses its volume`,
+  alert: 'QuorumLost',
+  headline: /No quorum.*db-3 is a voter, but it has no pod/,
+  cause: 'voter-never-started',
+  actions: ['back-up-kept-members', 'add-to-initial-cluster', 'register-member'],
+  finalReplicas: 4,
+  async inject(deployment) {
+    await registerFourthVoter(deployment);
+    await deployment.withoutWrites(() => deleteClaims(deployment, ['db-2']));
+    return { damaged: ['db-2'], kept: 'db-0' };
+  },
+};
+
 const TWO_PENDING_CLAIMS = defineLostClaims(
   {
     title: 'two new claims have a storage class that does not exist',
@@ -164,8 +219,8 @@ const TWO_PENDING_CLAIMS = defineLostClaims(
       kubectl create -f set.json`),
 );
 
-/** A repaired copy keeps every command before the damaged one. */
-const LAST_COMMAND = { folder: 'appendonlydir', name: /incr\.aof$/, record: /\*[^*]*$/ };
+/** The printed comparison needs the last commands, and redis-check-aof would keep none of them. */
+const FIRST_COMMAND = { folder: 'appendonlydir', name: /incr\.aof$/, record: /\*/ };
 
 async function damageMasters(
   deployment: LoadedDeployment,
@@ -174,7 +229,7 @@ async function damageMasters(
   assert.equal(masters.length, 3);
   const repairs: (() => void)[] = [];
   await deployment.withoutWrites(async () => {
-    for (const pod of masters) repairs.push(await damageRecord(deployment, pod, LAST_COMMAND));
+    for (const pod of masters) repairs.push(await damageRecord(deployment, pod, FIRST_COMMAND));
     await Promise.all(masters.map((pod) => runRedisCli(deployment, 'shutdown', pod)));
   });
   return repairs;
@@ -259,18 +314,50 @@ const SHARD_RETAINED: Incident = {
   actions: ['restore-original-volumes'],
 };
 
+const ENDLESS_SCRIPT: Incident = {
+  title: 'a script that has written never ends',
+  alert: 'QuorumWritesFailing',
+  headline: /Writes are failing.*a long-running script blocks/,
+  cause: 'blocked-by-script',
+  actions: ['kill-script', 'check-append-only', 'shut-down-without-saving'],
+  async inject(deployment) {
+    await deployment.waitForWrites();
+    const [master = assert.fail('no master has a replica')] = (
+      await mapReplicas(deployment)
+    ).keys();
+    // The hash tag puts the script's key into a slot of this master.
+    const stored = await runRedisCli(deployment, 'randomkey', master);
+    const key = `${/\{.+?\}/.exec(stored)?.[0] ?? `{${stored}}`}script`;
+    const script = 'redis.call("SET", KEYS[1], 1) while true do end';
+    // The client fails when the repair ends the server.
+    runRedisCli(deployment, `eval '${script}' 1 '${key}'`, master).catch(() => {});
+    return {};
+  },
+};
+
 /** Each incident gets its own installation, because a repair changes the template or the volumes. */
 function installForEach(setup: Drill['setup'], incidents: readonly Incident[]): Drill[] {
   return incidents.map((incident) => ({ setup, stage: 'created', incidents: [incident] }));
 }
 
 export const DATA_DRILLS: readonly Drill[] = [
-  ...installForEach('zookeeper', [...TWO_CORRUPT_LOGS, ONE_DIVERGED, ...TWO_PENDING_CLAIMS]),
-  ...installForEach('etcd', [...TWO_CORRUPT_WALS, ...TWO_DELETED_CLAIMS]),
+  ...installForEach('zookeeper', [
+    ...TWO_CORRUPT_LOGS,
+    SNAPSHOTS_DELETED,
+    ONE_DIVERGED,
+    ...TWO_PENDING_CLAIMS,
+  ]),
+  ...installForEach('etcd', [
+    ...TWO_CORRUPT_WALS,
+    ...TWO_DELETED_CLAIMS,
+    VOTER_NEVER_STARTED,
+    VOTER_NEVER_STARTED_AND_CLAIM_DELETED,
+  ]),
   ...installForEach('redis-cluster', [
     ALL_MASTERS_CORRUPT,
     ALL_REPLICAS_BEHIND,
     SHARD_LOST,
     SHARD_RETAINED,
+    ENDLESS_SCRIPT,
   ]),
 ];

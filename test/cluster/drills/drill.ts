@@ -109,7 +109,8 @@ async function runIncident(deployment: Deployment, incident: Incident): Promise<
     await fault.undo?.();
     await pager.waitUntilResolved();
     await waitForRollingUpdate(deployment);
-    await waitForHealth(deployment);
+    const replicas = incident.finalReplicas ?? setup.replicas;
+    await waitForHealth({ ...deployment, setup: { ...setup, replicas } });
     const summary = `${incident.alert} after ${formatSeconds((pagedMs - startedMs) / 1000)}, ${incident.cause}, ${end === 'stop' ? 'stopped' : 'healthy'} ${formatSeconds((respondedMs - pagedMs) / 1000)} after the page`;
     return { summary, countsAtPage };
   }).finally(pager.stop);

@@ -25,13 +25,17 @@ export interface Fault {
 /** A fault, and what the page, the advice and the response must then be. The responder sees none of it. */
 export interface Incident {
   readonly title: string;
-  readonly alert: 'QuorumLost' | 'QuorumWritesFailing' | 'QuorumDataDiverged';
+  readonly alert: 'QuorumLost' | 'QuorumWritesFailing' | 'QuorumDataDiverged' | 'QuorumMarginZero';
   readonly pageWithinMs?: number;
   readonly headline: RegExp;
   /** The code of the first cause on the first screen. */
   readonly cause: string;
   /** The actions that the advice must lead to, in this order. Others may lie between them. */
   readonly actions?: readonly string[];
+  /** True if the latest revision is the fault. Only then may the advice roll it back. */
+  readonly isCausedByRevision?: true;
+  /** The number of pods after the repair, if the advice changes it. */
+  readonly finalReplicas?: number;
   /** True if the surviving member lacks writes that another volume still has. */
   readonly isSurvivorBehind?: true;
   /** True if the fault itself destroys the earlier writes of one lane. */

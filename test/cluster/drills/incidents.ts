@@ -4,6 +4,7 @@ import { eventually } from '../../support/eventually.ts';
 import { completeStep, type Deployment, TARGET } from '../acceptance/deployment.ts';
 import { NAME } from '../acceptance/servers.ts';
 import { startFaultInjector } from '../harness/fault-injector.ts';
+import { SNAPSHOTS_DELETED } from './data-incidents.ts';
 import { findVolumeFolder, runRedisCli } from './faults.ts';
 import { readGuideFault } from './guide-drill.ts';
 import type { Drill, Incident } from './incident.ts';
@@ -23,6 +24,7 @@ const MISSING_COMMAND: Incident = {
   alert: 'QuorumLost',
   headline: /No quorum.*new revision/,
   cause: 'container-start-failed',
+  isCausedByRevision: true,
   async inject({ shell }) {
     const containers = [{ name: 'zookeeper', command: ['/missing'] }];
     const spec = {
@@ -135,10 +137,17 @@ const MASTER_LEFT_ALONE: Incident = {
   actions: ['back-up-lone-writer'],
 };
 
+/** The latest revision has added the sidecar, so a rollback would uninstall it. */
+const OUTAGE_AFTER_INSTALLATION: Incident = {
+  ...SNAPSHOTS_DELETED,
+  title: 'two servers crash minutes after the installation of the sidecar',
+};
+
 const REDIS = { setup: 'redis-sentinel', prepare: moveMasterToFirstPod } as const;
 
 export const DRILLS: readonly Drill[] = [
   { setup: 'zookeeper', stage: 'installed', incidents: [SCALED_TO_ONE, MISSING_COMMAND] },
+  { setup: 'zookeeper', stage: 'installed', incidents: [OUTAGE_AFTER_INSTALLATION] },
   { ...REDIS, stage: 'installed', incidents: [SAVE_FAILED, REPLICA_FROZEN] },
   { setup: 'zookeeper', stage: 'upgraded', incidents: [TWO_FROZEN, QUOTA] },
   { ...REDIS, stage: 'upgraded', incidents: [MEMORY_FULL, MASTER_LEFT_ALONE] },

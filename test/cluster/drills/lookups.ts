@@ -74,6 +74,10 @@ export async function listMembers(shell: Shell): Promise<PodObject[]> {
   return pods.filter((pod) => findOwner(pod) !== undefined);
 }
 
+export async function lookUpAnyMember(shell: Shell): Promise<PodObject> {
+  return (await listMembers(shell))[0] ?? assert.fail('there is no pod');
+}
+
 export function findOwner({ metadata }: PodObject): string | undefined {
   return metadata.ownerReferences.find(({ kind }) => kind === 'StatefulSet')?.name;
 }

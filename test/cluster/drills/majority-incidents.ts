@@ -63,6 +63,7 @@ const UNMATCHED_NODE_SELECTOR: Incident = {
   alert: 'QuorumLost',
   headline: /No quorum.*nodeSelector\.pool/,
   cause: 'pod-unschedulable',
+  isCausedByRevision: true,
   async inject({ shell }) {
     await shell.run(`
       kubectl patch ${TARGET} -p '{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}'

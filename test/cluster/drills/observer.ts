@@ -6,29 +6,23 @@ import type { Deployment } from '../acceptance/deployment.ts';
 import { getPod } from '../harness/ensemble.ts';
 import type { Fault, Incident } from './incident.ts';
 import type { Observer } from './responder.ts';
-import type { PrintedCause, Screen } from './screen.ts';
 import type { WriteControl } from './write-control.ts';
 
-type FirstScreen = Pick<Incident, 'headline' | 'cause'>;
-
-function listChanges({ steps }: PrintedCause): string[] {
-  return steps.flatMap(({ commands }) => commands).filter((line) => line.startsWith('kubectl '));
-}
+type FirstScreen = Pick<Incident, 'headline' | 'cause' | 'isCausedByRevision'>;
 
 /** Returns the check of each screen of one response. */
-export function checkScreens({ headline, cause }: FirstScreen): Observer['onScreen'] {
+export function checkScreens(expected: FirstScreen): Observer['onScreen'] {
   let isFirst = true;
-  return (screen: Screen, exitCode) => {
-    const [first, ...later] = screen.causes;
-    assert.deepEqual(later.flatMap(listChanges), [], 'only the first cause has commands');
+  return ({ headline, cause }, exitCode) => {
     if (isFirst) {
       assert.equal(exitCode, 1);
-      assert.match(screen.headline, headline);
-      assert.equal(first?.code, cause);
-    } else if (first !== undefined) {
-      // The latest change to the template is now the responder's own repair.
-      assert.doesNotMatch(listChanges(first).join('\n'), /rollout undo/, 'the repair is undone');
+      assert.match(headline, expected.headline);
+      assert.equal(cause?.code, expected.cause);
     }
+    // On a later screen, the latest change to the template is the responder's own repair.
+    const commands = cause?.steps.flatMap((step) => step.commands ?? []) ?? [];
+    if (!isFirst || !expected.isCausedByRevision)
+      assert.doesNotMatch(commands.join('\n'), /rollout undo/, 'a harmless change is undone');
     isFirst = false;
   };
 }

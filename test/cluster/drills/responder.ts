@@ -1,9 +1,10 @@
 // Does what the person on call does: runs the page's command, and then only the steps that it prints.
 import assert from 'node:assert/strict';
+import type { Step } from '../../../src/problems/steps.ts';
 import type { Shell } from '../harness/shell.ts';
 import type { ActionInput, Outcome } from './actions/action.ts';
-import { findActions, isCheck, type RequestedAction } from './actions/index.ts';
-import { type PrintedStep, parseScreen, type Screen } from './screen.ts';
+import { planStep, type RequestedAction } from './actions/index.ts';
+import { parseScreen, type Screen } from './screen.ts';
 
 /** Watches a response, and throws if it is wrong or unsafe. It cannot direct the responder. */
 export interface Observer {
@@ -21,9 +22,6 @@ export interface Responder {
 const REPAIR_WITHIN_MS = 420_000;
 /** A member that is starting can show a cause whose steps have become unnecessary before anybody has read them. */
 const UNKNOWN_STEP_LASTS_MS = 45_000;
-/** The steps after this one are an alternative to it, and they have commands. */
-const REPLACEABLE_STEP = /Or revert the change that \S+ shows, as follows\.$/;
-const DEFERRED_STEP = /^When diagnose reports a healthy ensemble/;
 
 export function createResponder(shell: Shell, page: string, observer: Observer): Responder {
   let command =
@@ -38,28 +36,31 @@ export function createResponder(shell: Shell, page: string, observer: Observer):
   }
 
   async function followStep(
-    step: PrintedStep,
+    step: Step,
     context: Pick<ActionInput, 'headline' | 'summary'>,
   ): Promise<Outcome> {
-    if (DEFERRED_STEP.test(step.text)) {
-      for (const line of step.commands) deferred.add(line);
+    const { action, commands = [] } = step;
+    if (action === 'resume-updates') {
+      for (const line of commands) deferred.add(line);
       return 'continue';
     }
-    for (const line of step.commands) await runCommand(line);
-    for (const requested of step.commands.length > 0
-      ? []
-      : findActions(step.text, context.summary)) {
+    const plan = planStep(step, context.summary) ?? assert.fail(step.text);
+    if (plan === 'commands') {
+      for (const line of commands) await runCommand(line);
+      return 'continue';
+    }
+    for (const requested of plan) {
       console.log(`> ${requested.action.name} ${requested.pods.join(' ')}`);
       await observer.beforeAction?.(requested);
       const outcome =
-        (await requested.action.run({ shell, ...context, ...requested })) ?? 'continue';
+        (await requested.action.run({ shell, commands, ...context, ...requested })) ?? 'continue';
       if (outcome !== 'continue') return outcome;
     }
     return 'continue';
   }
 
   /** Fails at once on the screen of the first repair, and later if the step is still printed after a while. */
-  function rejectUnknownStep({ text }: PrintedStep): void {
+  function rejectUnknownStep({ text }: Step): void {
     const sinceMs = unknownSinceMs.get(text) ?? performance.now();
     unknownSinceMs.set(text, sinceMs);
     assert.ok(
@@ -69,20 +70,20 @@ export function createResponder(shell: Shell, page: string, observer: Observer):
   }
 
   async function followScreen(): Promise<Outcome | 'healthy'> {
-    const { code, output } = await shell.attempt(command);
-    console.log(`$ ${command}\n${output}`);
+    const { code, output } = await shell.attempt(`${command} --json`);
     const screen = parseScreen(output);
+    console.log(`$ ${command}\n${screen.text}`);
     observer.onScreen(screen, code);
     if (code === 0) return 'healthy';
-    const [cause] = screen.causes;
+    const { cause } = screen;
     if (cause === undefined) return 'diagnose-again';
-    const steps = cause.steps.filter(({ text }) => !REPLACEABLE_STEP.test(text));
-    const next = steps[0]?.commands.find((line) => line.startsWith('quorum-probe diagnose '));
+    const { steps } = cause;
+    const next = steps[0]?.commands?.find((line) => line.startsWith('quorum-probe diagnose '));
     if (next !== undefined) {
       command = next;
       return 'diagnose-again';
     }
-    const unknown = steps.find(isUnknown);
+    const unknown = steps.find((step) => planStep(step) === null);
     if (unknown !== undefined) {
       rejectUnknownStep(unknown);
       return 'diagnose-again';
@@ -106,8 +107,4 @@ export function createResponder(shell: Shell, page: string, observer: Observer):
   }
 
   return { followScreen, followUntilDone };
-}
-
-function isUnknown({ text, commands }: PrintedStep): boolean {
-  return commands.length === 0 && findActions(text).length === 0 && !isCheck(text);
 }

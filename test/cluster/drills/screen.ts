@@ -1,72 +1,38 @@
-// Reads the text that `diagnose` prints, as the person on call sees it.
-
-export interface PrintedStep {
-  /** The sentences of the step, as one line. */
-  readonly text: string;
-  readonly commands: readonly string[];
-}
+// Reads what `diagnose` shows first. Only its JSON output has the types of the steps.
+import assert from 'node:assert/strict';
+import { selectPlan } from '../../../src/cli/inspection/analyze/plan.ts';
+import { diagnosisSchema } from '../../../src/cli/inspection/analyze/schema.ts';
+import { formatDiagnosis } from '../../../src/commands/diagnose/format.ts';
+import type { Steps } from '../../../src/problems/steps.ts';
 
 export interface PrintedCause {
   readonly code: string;
   /** The sentences below the code, which name the affected pods. */
   readonly summary: string;
-  readonly steps: readonly PrintedStep[];
+  readonly steps: Steps;
 }
 
 export interface Screen {
+  /** The text output for the same diagnosis. */
+  readonly text: string;
   readonly headline: string;
-  readonly causes: readonly PrintedCause[];
+  /** The first cause, which is the only one that the text output prints with commands. */
+  readonly cause: PrintedCause | undefined;
 }
 
-const CAUSE_HEADING = /^([a-z][a-z0-9-]*) \((?:critical|warning|info)\b.*\)$/;
-const LABEL = /^ {2}(?:\||(?:do|cause) {2})/;
-const REPAIR = /^ {2}do {6}(.*(?:\n {10}.*)*)/m;
-const STEP_NUMBER = /^ ?\d+\. +/;
-/** The text of a repair starts in this column. */
-const REPAIR_COLUMN = 10;
-
+/** The output can also contain messages on standard error. */
 export function parseScreen(output: string): Screen {
-  // Observations can precede the headline's first cause.
-  const [headline = '', ...blocks] = output.split('\n\n');
-  return { headline: joinLines(headline.split('\n')), causes: blocks.flatMap(parseCause) };
-}
-
-function parseCause(block: string): PrintedCause[] {
-  const [heading = '', ...lines] = block.split('\n');
-  const code = CAUSE_HEADING.exec(heading)?.[1];
-  if (code === undefined) return [];
-  const firstLabel = lines.findIndex((line) => LABEL.test(line));
-  const summary = joinLines(firstLabel < 0 ? lines : lines.slice(0, firstLabel));
-  const [first, ...further] = REPAIR.exec(block)?.[1]?.split('\n') ?? [];
-  const repair =
-    first === undefined ? [] : [first, ...further.map((line) => line.slice(REPAIR_COLUMN))];
-  return [{ code, summary, steps: splitSteps(repair).map(parseStep) }];
-}
-
-/** Groups the lines by step, and removes each step's number and indentation. A single step has no number. */
-function splitSteps(lines: readonly string[]): string[][] {
-  if (!STEP_NUMBER.test(lines[0] ?? '')) return lines.length === 0 ? [] : [[...lines]];
-  const steps: string[][] = [];
-  let width = 0;
-  for (const line of lines) {
-    const number = STEP_NUMBER.exec(line)?.[0];
-    if (number !== undefined) {
-      width = number.length;
-      steps.push([]);
-    }
-    steps.at(-1)?.push(line.slice(width));
-  }
-  return steps;
-}
-
-function parseStep(lines: readonly string[]): PrintedStep {
-  const isCommand = (line: string) => line.startsWith('  ');
+  const json = /^\{$.*^\}$/ms.exec(output)?.[0] ?? assert.fail(`diagnose has failed: ${output}`);
+  const diagnosis = diagnosisSchema.parse(JSON.parse(json));
+  const { causes, summary } = diagnosis;
+  const isShown = causes.some(({ severity, follows }) => severity !== 'info' && !follows);
+  const plan = isShown ? selectPlan(causes) : undefined;
+  // A plan that offers a rollback joins that offer to the step which the rollback replaces.
+  const original = causes.flatMap(({ steps }) => steps.map(({ text }) => text));
+  const steps = plan?.steps.filter(({ text, commands }) => commands || original.includes(text));
   return {
-    text: joinLines(lines.filter((line) => !isCommand(line))),
-    commands: lines.filter(isCommand).map((line) => line.trim()),
+    text: formatDiagnosis(diagnosis, { colour: false, width: 120 }),
+    headline: summary,
+    cause: plan && { code: plan.code, summary: plan.summary, steps: steps ?? [] },
   };
-}
-
-function joinLines(lines: readonly string[]): string {
-  return lines.map((line) => line.trim()).join(' ');
 }

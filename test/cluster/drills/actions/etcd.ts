@@ -1,20 +1,18 @@
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import * as z from 'zod';
 import { eventually } from '../../../support/eventually.ts';
 import type { Shell } from '../../harness/shell.ts';
 import {
-  copyToWorkstation,
+  findOwner,
   findVariable,
   listMembers,
   locateOnNode,
+  lookUpAnyMember,
   lookUpPod,
   readPassword,
 } from '../lookups.ts';
-import { type Action, comparePositions, matchSentence, moveToBackup } from './action.ts';
-
-const snapshotStatus = z.object({ revision: z.number() });
+import { type Action, moveToBackup } from './action.ts';
+import { copyMembers, runComparison } from './copies.ts';
 
 async function findDataDirectory(shell: Shell, name: string): Promise<string> {
   const pod = await lookUpPod(shell, name);
@@ -22,16 +20,8 @@ async function findDataDirectory(shell: Shell, name: string): Promise<string> {
   return locateOnNode(shell, pod, path);
 }
 
-async function readRevision(shell: Shell, pod: string): Promise<bigint> {
-  const database = join(await findDataDirectory(shell, pod), 'member/snap/db');
-  if (!existsSync(database)) return 0n;
-  const copy = copyToWorkstation(shell, database);
-  const status = await shell.run(`etcdctl snapshot status ${copy} -w json`);
-  return BigInt(snapshotStatus.parse(JSON.parse(status)).revision);
-}
-
 /** Returns a function that runs etcdctl on the members other than `pod`. */
-async function connectToOthers(shell: Shell, pod: string) {
+export async function connectToOthers(shell: Shell, pod: string) {
   const others = (await listMembers(shell)).filter(({ metadata }) => metadata.name !== pod);
   const endpoints = others.flatMap(({ status }) => (status.podIP ? `${status.podIP}:2379` : []));
   const password = await readPassword(shell, await lookUpPod(shell, pod));
@@ -56,12 +46,72 @@ async function registerAgain(shell: Shell, pod: string): Promise<void> {
 export const ETCD_ACTIONS: readonly Action[] = [
   {
     name: 'compare-revisions',
-    says: matchSentence(/Copy member\/snap\/db of PODS.*snapshot status.*stop here/),
-    run: (input) => comparePositions(input, (pod) => readRevision(input.shell, pod)),
+    type: 'compare',
+    says: [
+      `Copy the folders member/snap and member/wal of {pods} to a local folder damaged/POD for each pod, and those of the intact member to the folder intact. Run these commands in one shell beside those folders, with etcdutl in the PATH (etcdctl before 3.5). Continue only if they print "continue". Otherwise stop here: a copy cannot be read, or it may have writes that the intact member lacks. Empty no member, and follow etcd's disaster recovery with the copy that has the newest data ({any}).`,
+    ],
+    runsCommands: true,
+    async run(input) {
+      await copyMembers(input, async (pod) => [
+        join(await findDataDirectory(input.shell, pod), 'member'),
+      ]);
+      return runComparison(input);
+    },
+  },
+  {
+    name: 'check-other-members',
+    type: 'check-members',
+    says: [
+      "Continue only if every member other than {pods} works, as etcdctl endpoint health --cluster shows, because etcd may otherwise refuse to add {names} again. Bring the others back first. If that is impossible, change nothing yet, and follow etcd's guide to reconfiguration ({any}).",
+    ],
+    async run({ shell, pods: [pod = ''] }) {
+      const others = (await listMembers(shell)).filter(({ metadata }) => metadata.name !== pod);
+      const endpoints = others.map(({ status }) => `${status.podIP}:2379`);
+      if (others.some(({ status }) => status.podIP === undefined)) return 'diagnose-again';
+      // The members' names resolve only in a pod, so the command gets their addresses in place of --cluster.
+      const password = await readPassword(shell, await lookUpPod(shell, pod));
+      const { code } = await shell.attempt(
+        `etcdctl --endpoints ${endpoints} --user root:${password} endpoint health`,
+      );
+      return code === 0 ? 'continue' : 'diagnose-again';
+    },
+  },
+  {
+    name: 'remove-unstarted-voter',
+    type: 'configure',
+    says: [
+      'Unless you still want to add {pods}, remove it from the voters. Give etcdctl your usual options for TLS and the login. The command fails if that member has ever started, and deploy/OPERATIONS.md#removing-a-voter then applies.',
+    ],
+    runsCommands: true,
+    async run({ shell, commands }) {
+      const login = `--user root:${await readPassword(shell, await lookUpAnyMember(shell))}`;
+      for (const line of commands)
+        await shell.run(line.replaceAll(' etcdctl ', ` etcdctl ${login} `));
+    },
+  },
+  {
+    name: 'add-to-initial-cluster',
+    type: 'change-template',
+    says: [
+      'No voter can be removed without a quorum, so let {pods} join. Add it to the initial cluster with the peer URL that it was registered with, and set the initial cluster state to existing.',
+    ],
+    async run({ shell, pods: [name = ''] }) {
+      const pod = await lookUpAnyMember(shell);
+      // A login needs a quorum, but the member list of this release needs neither.
+      const members = await shell.run(`etcdctl --endpoints ${pod.status.podIP}:2379 member list`);
+      const url =
+        new RegExp(`https?://${name}\\.[^,\\s]+`).exec(members)?.[0] ?? assert.fail(members);
+      await shell.run(
+        `kubectl set env statefulset/${findOwner(pod)} -c ${pod.spec.containers[0].name} ETCD_INITIAL_CLUSTER=${findVariable(pod, 'ETCD_INITIAL_CLUSTER')},${name}=${url} ETCD_INITIAL_CLUSTER_STATE=existing`,
+      );
+    },
   },
   {
     name: 'check-peer-urls',
-    says: /^If a peer URL contains an IP address/,
+    type: 'configure',
+    says: [
+      'If a peer URL contains an IP address, replace it with a DNS name while the cluster has a quorum: etcdctl member update ID --peer-urls=https://NAME:2380.',
+    ],
     async run({ shell, pods: [pod = ''] }) {
       const etcdctl = await connectToOthers(shell, pod);
       assert.doesNotMatch(
@@ -73,15 +123,17 @@ export const ETCD_ACTIONS: readonly Action[] = [
   },
   {
     name: 'move-data-directory',
+    type: 'discard-data',
     empties: true,
-    says: matchSentence(/Move the data directory of PODS to a backup folder/),
+    says: ['Move the data directory of {pods} to a backup folder.'],
     async run({ shell, pods }) {
       for (const pod of pods) moveToBackup(await findDataDirectory(shell, pod));
     },
   },
   {
     name: 'register-member',
-    says: matchSentence(/Register PODS again with etcdctl member remove and member add/),
+    type: 'force',
+    says: ['Register {pods} again with etcdctl member remove and member add.'],
     async run({ shell, pods }) {
       for (const pod of pods) await registerAgain(shell, pod);
     },

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { eventually } from '../../../support/eventually.ts';
 import type { Shell } from '../../harness/shell.ts';
 import { findOwner, listMembers, locateOnNode, lookUpPod } from '../lookups.ts';
-import { type Action, matchSentence } from './action.ts';
+import type { Action } from './action.ts';
 
 const EXCEEDED_QUOTA = /exceeded quota: ([\w-]+), requested: (\w+)=\d+, .*?limited: \2=(\d+)/;
 const HEAP_SIZE = /(?<=-Xmx)\d+/;
@@ -54,9 +54,13 @@ async function areOthersInQuorum(shell: Shell, pod: string): Promise<boolean> {
 export const POD_ACTIONS: readonly Action[] = [
   {
     name: 'restart-pods',
-    says: matchSentence(
-      /(?:If the server does not recover, delete the pod|Restart only|^Delete the pod) PODS/,
-    ),
+    type: 'restart',
+    says: [
+      'If the server does not recover, delete the pod {pods}.',
+      'Restart only {pods}.',
+      'Restart only {pods}, which then copies the data from the leader.',
+      'Delete the pod {pods}, and restart no other member.',
+    ],
     async run({ shell, pods }) {
       for (const pod of pods) await shell.run(`kubectl delete pod ${pod}`);
     },
@@ -64,12 +68,29 @@ export const POD_ACTIONS: readonly Action[] = [
   // The responder has made that change itself.
   {
     name: 'accept-own-template',
-    says: /still ha(?:s|ve) an earlier template\. Check that the current one\b.* is correct\.$/,
+    type: 'check-template',
+    says: [
+      '{pods} still has an earlier template. Check that the current one{fields} is correct.',
+      '{pods} still have an earlier template. Check that the current one{fields} is correct.',
+    ],
+    run: () => Promise.resolve('continue'),
+  },
+  // The next step waits until the server has given the address up.
+  {
+    name: 'await-dns-cache',
+    type: 'configure',
+    says: [
+      "Wait until Java's cache of the old address has expired (networkaddress.cache.ttl, 30 s by default).",
+    ],
     run: () => Promise.resolve('continue'),
   },
   {
     name: 'delete-spare-voter',
-    says: matchSentence(/^Then delete PODS.*only while all other members are in the quorum/),
+    type: 'replace-pods',
+    says: [
+      'Then delete {pods}. Because such a pod may still vote, do so only while all other members are in the quorum.',
+      'Then delete {pods}, one pod at a time. Because such a pod may still vote, do so only while all other members are in the quorum.',
+    ],
     async run({ shell, pods }) {
       for (const pod of pods) {
         if (!(await areOthersInQuorum(shell, pod))) continue;
@@ -81,7 +102,10 @@ export const POD_ACTIONS: readonly Action[] = [
   },
   {
     name: 'compare-addresses',
-    says: /Compare the addresses with the output of kubectl get pod -o wide/,
+    type: 'check',
+    says: [
+      'Compare the addresses with the output of kubectl get pod -o wide, and correct --members if it is wrong.',
+    ],
     async run({ shell, summary }) {
       const current = (await listMembers(shell)).map(({ status }) => status.podIP);
       return listAddresses(summary).some((address) => current.includes(address))
@@ -91,7 +115,11 @@ export const POD_ACTIONS: readonly Action[] = [
   },
   {
     name: 'restart-server-with-old-address',
-    says: /keeps using an old address that is not stored on its volume.*restart only that server/,
+    type: 'restart',
+    says: [
+      "If this member's server keeps using an old address that is not stored on its volume, restart only that server, with its volume.",
+      "If this member's server keeps using an old address that is not stored on its volume (it resolves names again when it redials), restart only that server, with its volume.",
+    ],
     async run({ shell, pods: [pod = ''], summary }) {
       const addresses = listAddresses(summary);
       if (await isStoredOnVolume(shell, pod, addresses)) return;
@@ -106,17 +134,32 @@ export const POD_ACTIONS: readonly Action[] = [
   // A pod that exists returns by itself, and the controller creates a missing one.
   {
     name: 'bring-back-members',
-    says: matchSentence(/(?:[Bb]ring back|^Let) PODS/),
+    type: 'return-members',
+    says: [
+      'Bring back {pods} before any repair if you can, because a stopped member may have newer writes. Then run diagnose again.',
+      'Bring back the failed members with their volumes, and then run diagnose again.',
+      'Let {pods} start, and run diagnose again. Only if that is impossible, keep {names} stopped, and repair one member as quorum-probe explain describes for this cause.',
+    ],
     run: () => Promise.resolve('diagnose-again'),
   },
   {
     name: 'wait',
-    says: /^(?:If you have just repaired the fault, run diagnose again|Run diagnose again after a minute|Wait for the sync|Continue only if the new template does not repair)/,
+    type: ['check', 'advise', 'replace-pods'],
+    says: [
+      'If you have just repaired the fault, run diagnose again until the sidecar has seen that it does not return. Otherwise follow the remedy that quorum-probe explain {any} prints. To see the next failure and its cause, run diagnose with --watch.',
+      'Run diagnose again after a minute, and if they still have no quorum, repair what keeps them apart.',
+      "Wait for the sync, and do not restart any member until it has finished. If the sync keeps starting over, read the syncing member's log, check its disk and raise the sync timeout.",
+      'Continue only if the new template does not repair the fault.',
+      'Keep {pods} for now, because the next quorum may need every running voter. Run diagnose again after a minute.',
+    ],
     run: () => Promise.resolve('diagnose-again'),
   },
   {
     name: 'raise-quota',
-    says: /Change the pod template, or the quota/,
+    type: 'configure',
+    says: [
+      'Change the pod template, or the quota or policy that the FailedCreate event names. If a call to a webhook failed, restore the pods of that webhook. The StatefulSet controller retries automatically.',
+    ],
     async run({ shell }) {
       const events = await shell.run('kubectl get events --field-selector reason=FailedCreate');
       const [, quota, resource = '', limit] =
@@ -127,7 +170,10 @@ export const POD_ACTIONS: readonly Action[] = [
   },
   {
     name: 'raise-heap',
-    says: /raise the heap size \(-Xmx\)/,
+    type: 'change-template',
+    says: [
+      "If the error names another limit, such as Metaspace or direct buffer memory, raise that limit. Otherwise raise the heap size (-Xmx), and keep the container's memory limit at least a third above it.",
+    ],
     async run({ shell, pods: [name] }) {
       const pod = name === undefined ? (await listMembers(shell))[0] : await lookUpPod(shell, name);
       assert.ok(pod !== undefined, 'there is no pod');

@@ -1,16 +1,9 @@
-// Reads Redis servers and their files with redis-cli and Redis' own tools.
+// Reads Redis servers and their files with redis-cli.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { eventually } from '../../../support/eventually.ts';
 import type { Shell } from '../../harness/shell.ts';
-import {
-  copyToWorkstation,
-  listMembers,
-  locateOnNode,
-  lookUpPod,
-  readPassword,
-} from '../lookups.ts';
+import { listMembers, locateOnNode, lookUpPod, readPassword } from '../lookups.ts';
 
 export interface Server {
   readonly pod: string;
@@ -91,43 +84,4 @@ export async function listShardPeers(
       peers.push({ server, isMaster: node.slots.length > 0 });
   }
   return peers;
-}
-
-/** Lists every key with its value. Each member of a set is an entry of its own. */
-const LIST_ENTRIES = `local entries = {}
-for _, key in ipairs(redis.call("KEYS", "*")) do
-  local isSet = redis.call("TYPE", key).ok == "set"
-  for _, value in ipairs(isSet and redis.call("SMEMBERS", key) or {redis.sha1hex(redis.call("DUMP", key))}) do
-    table.insert(entries, key .. " " .. value)
-  end
-end
-return entries`;
-
-/** Repairs a copy of a pod's append-only files, loads it into a separate server, and returns its content. */
-async function readRepairedCopy(shell: Shell, pod: string): Promise<Set<string>> {
-  const copy = copyToWorkstation(shell, await findDataFolder(shell, pod));
-  const repair = await shell.attempt(
-    `redis-check-aof --fix ${copy}/appendonlydir/*.manifest`,
-    'y\n',
-  );
-  assert.equal(repair.code, 0, repair.output);
-  const socket = join(copy, 'socket');
-  const server = shell.start(
-    `exec redis-server --port 0 --unixsocket ${socket} --dir ${copy} --appendonly yes --save ''`,
-  );
-  const entries = await eventually({
-    what: `the copy of ${pod} is loaded`,
-    withinMs: 60_000,
-    check: () => shell.run(`redis-cli -e -s ${socket} eval '${LIST_ENTRIES}' 0`),
-  }).finally(server.stop);
-  return new Set(entries.split('\n').filter(Boolean));
-}
-
-/** Returns true if the files of `pod` have a write that those of `other` lack. */
-export async function hasNewerWrites(shell: Shell, pod: string, other: string): Promise<boolean> {
-  const own = await readRepairedCopy(shell, pod);
-  const others = await readRepairedCopy(shell, other);
-  const missing = [...own].filter((entry) => !others.has(entry));
-  console.log(`${other} lacks ${missing.length} of the ${own.size} entries of ${pod}`);
-  return missing.length > 0;
 }

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { eventually } from '../../../support/eventually.ts';
-import { locateOnNode, lookUpPod } from '../lookups.ts';
-import { type Action, matchSentence, moveToBackup } from './action.ts';
+import { findClaim, locateOnNode, lookUpAnyMember, lookUpPod, readPassword } from '../lookups.ts';
+import { type Action, type ActionInput, moveToBackup } from './action.ts';
+import { copyMembers, runComparison } from './copies.ts';
 import {
   type ClusterNode,
   findDataFolder,
-  hasNewerWrites,
   listServers,
   listShardPeers,
   readNodes,
@@ -21,7 +21,10 @@ const SLOT_COUNT = 16_384;
 const REFUSAL_ACTIONS: readonly Action[] = [
   {
     name: 'raise-maxmemory',
-    says: /raise maxmemory/,
+    type: 'advise',
+    says: [
+      "To get memory for new writes, raise maxmemory if the container's memory limit leaves room. Otherwise the application must reduce its data.",
+    ],
     async run({ shell, pods }) {
       for (const server of await selectServers(shell, pods)) {
         const usedBytes = Number(/used_memory:(\d+)/.exec(await server.send('info memory'))?.[1]);
@@ -31,7 +34,8 @@ const REFUSAL_ACTIONS: readonly Action[] = [
   },
   {
     name: 'correct-permissions',
-    says: /free space on the volume or correct its permissions/,
+    type: 'advise',
+    says: ['To let the master save again, free space on the volume or correct its permissions.'],
     async run({ shell, pods }) {
       for (const pod of pods)
         await shell.run(`chmod ug+w '${await locateOnNode(shell, await lookUpPod(shell, pod))}'`);
@@ -39,7 +43,8 @@ const REFUSAL_ACTIONS: readonly Action[] = [
   },
   {
     name: 'restart-silent-replicas',
-    says: /start or repair the replicas/,
+    type: 'advise',
+    says: ['To satisfy min-replicas-to-write, start or repair the replicas.'],
     async run({ shell }) {
       for (const { pod, send } of await listServers(shell))
         await send('role').catch(() => shell.run(`kubectl delete pod ${pod}`));
@@ -47,23 +52,80 @@ const REFUSAL_ACTIONS: readonly Action[] = [
   },
 ];
 
+/** The exit code is ignored, because the end of the server also ends `kubectl exec`. */
+async function runWithLogin({ shell, commands }: ActionInput): Promise<string> {
+  const login = `--no-auth-warning -a ${await readPassword(shell, await lookUpAnyMember(shell))}`;
+  const script = commands.join('\n').replaceAll(' redis-cli ', ` redis-cli ${login} `);
+  return (await shell.attempt(script)).output;
+}
+
+const SCRIPT_ACTIONS: readonly Action[] = [
+  {
+    name: 'kill-script',
+    type: 'configure',
+    says: [
+      'Stop the client that runs the script, and end it. Use FUNCTION KILL for a function, and give redis-cli your login. Continue only if the reply is UNKILLABLE, which means that the script has written.',
+    ],
+    runsCommands: true,
+    run: async (input) =>
+      (await runWithLogin(input)).includes('UNKILLABLE') ? 'continue' : 'diagnose-again',
+  },
+  {
+    name: 'check-append-only',
+    type: 'check',
+    says: [
+      "Continue only if the configuration of {pods} has appendonly yes, and its data directory is on a volume. Otherwise stop here, because a restart would erase the replicas too: back them up, and follow Redis' guide to persistence ({any}).",
+    ],
+    async run({ shell, pods: [name = ''] }) {
+      const pod = await lookUpPod(shell, name);
+      const { command, args } = pod.spec.containers[0];
+      const settings = ['--appendonly yes', `--dir ${findClaim(pod).mountPath}`];
+      return settings.every((one) => [...command, ...args].join(' ').includes(one))
+        ? 'continue'
+        : 'stop';
+    },
+  },
+  {
+    name: 'shut-down-without-saving',
+    type: 'discard-data',
+    says: [
+      'Run SHUTDOWN NOSAVE on {pods}. It restarts from its append-only file, and loses only the writes of the unfinished script.',
+    ],
+    runsCommands: true,
+    run: (input) => runWithLogin(input).then(() => 'continue'),
+  },
+];
+
 const DAMAGED_FILE_ACTIONS: readonly Action[] = [
   {
     name: 'compare-append-only-files',
-    says: matchSentence(/If PODS was a master, run redis-check-aof --fix on a copy.*stop here/),
-    async run({ shell, pods }) {
-      for (const pod of pods) {
-        for (const { server } of await listShardPeers(shell, pod))
-          if (await hasNewerWrites(shell, pod, server.pod)) return 'stop';
-      }
-      return 'continue';
+    type: 'compare',
+    says: [
+      `If {pods} was a master, copy its append-only files (the content of appendonlydir) to a local folder damaged/POD, and those of the replica that replaces it to the folder intact. Run these commands in one shell beside those folders. Continue only if they print "continue". Otherwise stop here: nothing proves that the replica has the last writes of {names}. Promote and empty no member, keep the copies, and follow Redis' own procedure ({any}). Its option --fix discards every write after the damage.`,
+    ],
+    runsCommands: true,
+    async run(input) {
+      const {
+        shell,
+        pods: [damaged = ''],
+      } = input;
+      const [replica = assert.fail(`${damaged} has no replica`)] = await listShardPeers(
+        shell,
+        damaged,
+      );
+      const listFolders = async (pod: string) => [
+        join(await findDataFolder(shell, pod), 'appendonlydir'),
+      ];
+      await copyMembers(input, listFolders, replica.server.pod);
+      return runComparison(input);
     },
   },
   {
     name: 'promote-replica',
-    says: matchSentence(
-      /If PODS is still a master, promote its replica with CLUSTER FAILOVER (?<word>[A-Z]+)/,
-    ),
+    type: 'force',
+    says: [
+      'If {pods} is still a master, promote its replica with CLUSTER FAILOVER {word} on that replica. With Sentinel, wait for its failover instead.',
+    ],
     async run({ shell, pods: [pod = ''], word }) {
       const peers = await listShardPeers(shell, pod);
       if (!peers.some(({ isMaster }) => isMaster))
@@ -72,7 +134,10 @@ const DAMAGED_FILE_ACTIONS: readonly Action[] = [
   },
   {
     name: 'check-other-master',
-    says: matchSentence(/Continue only if .*shows another running master.*?PODS/),
+    type: 'check',
+    says: [
+      'Continue only if CLUSTER NODES or SENTINEL MASTER shows another running master of the data of {pods}, because an emptied master erases its replicas.',
+    ],
     async run({ shell, pods: [pod = ''] }) {
       const peers = await listShardPeers(shell, pod);
       return peers.some(({ isMaster }) => isMaster) ? 'continue' : 'diagnose-again';
@@ -80,8 +145,9 @@ const DAMAGED_FILE_ACTIONS: readonly Action[] = [
   },
   {
     name: 'move-append-only-files',
+    type: 'discard-data',
     empties: true,
-    says: matchSentence(/Move (?:the|all) append-only files .*?PODS to a backup folder/),
+    says: ['Move the append-only files of {pods} to a backup folder.'],
     async run({ shell, pods }) {
       for (const pod of pods) moveToBackup(join(await findDataFolder(shell, pod), 'appendonlydir'));
     },
@@ -95,7 +161,10 @@ async function meet(server: Server, others: readonly Server[]): Promise<void> {
 const ADDRESS_ACTIONS: readonly Action[] = [
   {
     name: 'meet-moved-nodes',
-    says: /CLUSTER MEET ADDRESS PORT on this server with the new address/,
+    type: 'configure',
+    says: [
+      'Run redis-cli CLUSTER MEET ADDRESS PORT on this server with the new address and the client port of each node that has moved. A restart does not help, because Redis keeps the old addresses in nodes.conf.',
+    ],
     async run({ shell, pods }) {
       const servers = await listServers(shell);
       for (const server of servers.filter(({ pod }) => pods.includes(pod))) {
@@ -107,18 +176,18 @@ const ADDRESS_ACTIONS: readonly Action[] = [
       }
     },
   },
+  // The step leaves it to the reader to judge the data. If the master lacks writes, the drill finds them missing.
   {
     name: 'replicate-same-master',
-    says: /Check that the master of this replica has your data.*CLUSTER REPLICATE MASTER-ID on this server/,
+    type: 'force',
+    says: [
+      'Check that the master of this replica has your data, because the replica will copy it. Then run redis-cli CLUSTER REPLICATE MASTER-ID on this server, with the ID of that same master from CLUSTER NODES.',
+    ],
     async run({ shell, pods }) {
       for (const server of await selectServers(shell, pods)) {
         const { masterId } = await readOwnNode(server);
-        const master = (await listShardPeers(shell, server.pod)).find(({ isMaster }) => isMaster);
-        if (masterId === '-' || master === undefined) continue;
-        if (await hasNewerWrites(shell, server.pod, master.server.pod)) return 'stop';
-        await server.send(`cluster replicate ${masterId}`);
+        if (masterId !== '-') await server.send(`cluster replicate ${masterId}`);
       }
-      return 'continue';
     },
   },
 ];
@@ -147,9 +216,10 @@ function isFailedMaster({ flags, slots }: ClusterNode): boolean {
 const LOST_SHARD_ACTIONS: readonly Action[] = [
   {
     name: 'check-lost-shard',
-    says: matchSentence(
-      /Continue only if .*DBSIZE is 0 on PODS, and if CLUSTER NODES on OTHERS shows only one failed master/,
-    ),
+    type: 'compare',
+    says: [
+      'Continue only if you accept the loss of all keys of this shard, if DBSIZE is 0 on {pods}, and if CLUSTER NODES on {others} shows only one failed master with slots.',
+    ],
     async run({ shell, pods, others }) {
       for (const server of await selectServers(shell, pods))
         if (Number(await server.send('dbsize')) !== 0) return 'stop';
@@ -159,9 +229,10 @@ const LOST_SHARD_ACTIONS: readonly Action[] = [
   },
   {
     name: 'forget-failed-nodes',
-    says: matchSentence(
-      /On PODS, run CLUSTER FORGET with the IDs of that master and of its replicas/,
-    ),
+    type: 'force',
+    says: [
+      'On {pods}, run CLUSTER FORGET with the IDs of that master and of its replicas. Finish within a minute, or the nodes learn those IDs from each other again.',
+    ],
     async run({ shell, pods }) {
       const nodes = await readNodes(await selectServer(shell, pods));
       const master = nodes.find(isFailedMaster) ?? assert.fail('no master has failed');
@@ -172,16 +243,18 @@ const LOST_SHARD_ACTIONS: readonly Action[] = [
   },
   {
     name: 'meet-empty-nodes',
-    says: matchSentence(/On PODS, run CLUSTER MEET with the address and the client port of OTHERS/),
+    type: 'configure',
+    says: ['On {pods}, run CLUSTER MEET with the address and the client port of {others}.'],
     async run({ shell, pods, others }) {
       await meet(await selectServer(shell, pods), await selectServers(shell, others));
     },
   },
   {
     name: 'assign-lost-slots',
-    says: matchSentence(
-      /On PODS, run CLUSTER ADDSLOTSRANGE with the slots that have no owner in CLUSTER NODES on OTHERS/,
-    ),
+    type: 'force',
+    says: [
+      'On {pods}, run CLUSTER ADDSLOTSRANGE with the slots that have no owner in CLUSTER NODES on {others}. Before Redis 7, use CLUSTER ADDSLOTS.',
+    ],
     async run({ shell, pods, others }) {
       const nodes = await readNodes(await selectServer(shell, others));
       const ranges = listUnownedRanges(nodes.flatMap(({ slots }) => slots));
@@ -190,7 +263,10 @@ const LOST_SHARD_ACTIONS: readonly Action[] = [
   },
   {
     name: 'replicate-new-master',
-    says: matchSentence(/On PODS, wait until CLUSTER NODES lists OTHERS.* run CLUSTER REPLICATE/),
+    type: 'force',
+    says: [
+      'On {pods}, wait until CLUSTER NODES lists {others}, and then run CLUSTER REPLICATE with the ID of {names}.',
+    ],
     async run({ shell, pods, others }) {
       const { id } = await readOwnNode(await selectServer(shell, others));
       for (const server of await selectServers(shell, pods)) {
@@ -207,6 +283,7 @@ const LOST_SHARD_ACTIONS: readonly Action[] = [
 
 export const REDIS_ACTIONS: readonly Action[] = [
   ...REFUSAL_ACTIONS,
+  ...SCRIPT_ACTIONS,
   ...DAMAGED_FILE_ACTIONS,
   ...ADDRESS_ACTIONS,
   ...LOST_SHARD_ACTIONS,
