@@ -177,13 +177,9 @@ async function registerFourthVoter({ shell }: LoadedDeployment): Promise<void> {
   await etcdctl('member add db-3 --peer-urls http://db-3.db-headless:2380');
 }
 
-/** The alert waits for 15 minutes. */
-const MARGIN_PAGE_MS = 20 * 60_000;
-
 const VOTER_NEVER_STARTED: Incident = {
   title: 'a fourth voter is registered and never starts',
   alert: 'QuorumMarginZero',
-  pageWithinMs: MARGIN_PAGE_MS,
   headline: /db-3 is a voter, but it has no pod/,
   cause: 'voter-never-started',
   actions: ['remove-unstarted-voter'],

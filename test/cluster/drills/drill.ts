@@ -89,7 +89,7 @@ async function waitForHealth(deployment: Deployment): Promise<void> {
 
 async function runIncident(deployment: Deployment, incident: Incident): Promise<string> {
   const { setup, servers, shell } = deployment;
-  const pager = await startPager(deployment);
+  const pager = await startPager(deployment, incident.alert);
   // Each lane of Redis Cluster writes to another shard.
   const control = controlWrites(
     setup.listLanes(servers).slice(0, setup.name === 'redis-cluster' ? undefined : 1),

@@ -14,6 +14,8 @@ const TIMEOUT_MS = 240_000;
 const SHORT_WAIT = '5s';
 /** The timers of the route run this many times faster. */
 const ROUTE_SPEED = 6;
+/** This alert waits for 15 minutes. Only a drill that expects it shortens that time, so that no other drill gets its page. */
+const SLOW_ALERT = { name: 'QuorumMarginZero', shortenedFor: '1m' };
 
 export interface Pager {
   /** Waits until the pager receives this alert, and returns its description. */
@@ -23,7 +25,10 @@ export interface Pager {
   stop(): Promise<void>;
 }
 
-export async function startPager({ namespace, servers, shell, pods }: Deployment): Promise<Pager> {
+export async function startPager(
+  { namespace, servers, shell, pods }: Deployment,
+  expectedAlert: string,
+): Promise<Pager> {
   const targetsFile = join(shell.folder, 'targets.json');
   const stopDiscovery = maintainTargetFile(targetsFile, () =>
     [...servers.addresses].map(([pod, address]) => ({
@@ -35,9 +40,13 @@ export async function startPager({ namespace, servers, shell, pods }: Deployment
   const groups = buildRuleFile(DEFAULT_SETTINGS).groups.map((group) => ({
     ...group,
     interval: SHORT_WAIT,
-    rules: group.rules.map((rule) =>
-      'keep_firing_for' in rule ? { ...rule, keep_firing_for: SHORT_WAIT } : rule,
-    ),
+    rules: group.rules.map((rule) => ({
+      ...rule,
+      ...('keep_firing_for' in rule && { keep_firing_for: SHORT_WAIT }),
+      ...(expectedAlert === SLOW_ALERT.name &&
+        'alert' in rule &&
+        rule.alert === expectedAlert && { for: SLOW_ALERT.shortenedFor }),
+    })),
   }));
   const prometheus = await startPrometheus({
     rules: { groups },
