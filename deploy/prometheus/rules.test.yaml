@@ -581,7 +581,7 @@ tests:
               severity: critical
             exp_annotations:
               summary: data/zk has no quorum.
-              description: No scraped member of data/zk has been in a quorum for a minute. The servers are stopped, or they cannot reach each other. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe diagnose statefulset/zk -n data" first, and "quorum-probe explain all-members-out" for the remedy.
+              description: No scraped member of data/zk has been in a quorum for a minute. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe diagnose statefulset/zk -n data" first, and "quorum-probe explain all-members-out" for the remedy.
               details: "Out of the quorum: zk-1. Current findings: none."
 
   - name: Observers do not stand in for a leader whose probe cannot be scraped.
@@ -737,7 +737,7 @@ tests:
               severity: critical
             exp_annotations:
               summary: data/zk has no quorum.
-              description: No scraped member of data/zk has been in a quorum for a minute. The servers are stopped, or they cannot reach each other. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe diagnose statefulset/zk -n data" first, and "quorum-probe explain all-members-out" for the remedy.
+              description: No scraped member of data/zk has been in a quorum for a minute. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe diagnose statefulset/zk -n data" first, and "quorum-probe explain all-members-out" for the remedy.
               details: "Out of the quorum: zk-0, zk-1, zk-2. Current findings: none."
       - eval_time: 5m
         alertname: QuorumNoLeader
@@ -786,10 +786,72 @@ tests:
               severity: critical
             exp_annotations:
               summary: data/nifi/zookeeper has no quorum.
-              description: The members of data/nifi/zookeeper have been unable to form a majority for a minute, or they keep losing it. Stopped pods, the network and full disks are common causes. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe diagnose statefulset/nifi -n data" first, and "quorum-probe explain no-majority" for the remedy.
+              description: The members of data/nifi/zookeeper have been unable to form a majority for a minute, or they keep losing it. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe diagnose statefulset/nifi -n data" first, and "quorum-probe explain no-majority" for the remedy.
               details: "Out of the quorum: nifi-0, nifi-1. Current findings: mesh-loopback-delivery on nifi-0, mesh-loopback-delivery on nifi-1."
       - eval_time: 10m30s
         alertname: QuorumLost
+
+  - name: A page starts with the most specific cause that has not ended.
+    interval: 15s
+    input_series:
+      - series: 'quorum_probe_quorum_lost{namespace="data",ensemble="zk",pod="zk-2"}'
+        values: '1x20'
+      - series: 'quorum_probe_writes_failing{namespace="data",ensemble="redis",pod="redis-0",reason="shard-unavailable"}'
+        values: '1x20'
+      - series: 'quorum_probe_outage_cause{namespace="data",ensemble="zk",pod="zk-0",cause="The server is not running on",member="zk-0"}'
+        values: '17x6 0x13'
+      - series: 'quorum_probe_outage_cause{namespace="data",ensemble="zk",pod="zk-1",cause="The server is not running on",member="zk-1"}'
+        values: '17x6 0x13'
+      - series: 'quorum_probe_outage_cause{namespace="data",ensemble="zk",pod="zk-0",cause="Other members have no working connection to",member="zk-2"}'
+        values: '7x20'
+      - series: 'quorum_probe_outage_cause{namespace="data",ensemble="zk",pod="zk-1",cause="Other members have no working connection to",member="zk-2"}'
+        values: '7x20'
+      - series: 'quorum_probe_outage_cause{namespace="data",ensemble="zk",pod="zk-2",cause="Other members have no working connection to",member="zk-0"}'
+        values: '7x20'
+      - series: 'quorum_probe_outage_cause{namespace="data",ensemble="zk",pod="zk-2",cause="Other members have no working connection to",member="zk-1"}'
+        values: '7x20'
+      # Neither another reason nor another ensemble explains a page.
+      - series: 'quorum_probe_outage_cause{namespace="data",ensemble="zk",pod="zk-2",cause="No transaction commits on the leader",member="zk-2",reason="leader-stalled"}'
+        values: '19x20'
+      - series: 'quorum_probe_outage_cause{namespace="data",ensemble="redis",pod="redis-1",cause="The server has reached its memory limit on",member="redis-1",reason="memory-full"}'
+        values: '27x20'
+      - series: 'quorum_probe_outage_cause{namespace="data",ensemble="redis",pod="redis-2",cause="A long-running script blocks",member="redis-2"}'
+        values: '18x6 0x13'
+      - series: 'quorum_probe_outage_cause{namespace="data",ensemble="redis",pod="redis-0",cause="A shard has no serving primary",reason="shard-unavailable"}'
+        values: '5x20'
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: QuorumLost
+        exp_alerts:
+          - exp_labels: {ensemble: zk, namespace: data, reason: no-majority, severity: critical}
+            exp_annotations:
+              summary: "data/zk has no quorum."
+              description: The server is not running on zk-0 and zk-1. The members of data/zk have been unable to form a majority for a minute, or they keep losing it. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe diagnose statefulset/zk -n data" first, and "quorum-probe explain no-majority" for the remedy.
+              details: "Out of the quorum: none seen. Current findings: none."
+      - eval_time: 3m
+        alertname: QuorumLost
+        exp_alerts:
+          - exp_labels: {ensemble: zk, namespace: data, reason: no-majority, severity: critical}
+            exp_annotations:
+              summary: "data/zk has no quorum."
+              description: Other members have no working connection to zk-0, zk-1 and zk-2. The members of data/zk have been unable to form a majority for a minute, or they keep losing it. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe diagnose statefulset/zk -n data" first, and "quorum-probe explain no-majority" for the remedy.
+              details: "Out of the quorum: none seen. Current findings: none."
+      - eval_time: 1m
+        alertname: QuorumWritesFailing
+        exp_alerts:
+          - exp_labels: {ensemble: redis, namespace: data, reason: shard-unavailable, severity: critical}
+            exp_annotations:
+              summary: "Writes to data/redis are failing: shard-unavailable."
+              description: A long-running script blocks redis-2. Writes to data/redis, or to a part of its data, have failed for a minute or keep failing. The reason is shard-unavailable. Run "quorum-probe diagnose statefulset/redis -n data" first, and "quorum-probe explain shard-unavailable" for the remedy.
+              details: "Members that report blocked writes: none seen. Current findings: none."
+      - eval_time: 3m
+        alertname: QuorumWritesFailing
+        exp_alerts:
+          - exp_labels: {ensemble: redis, namespace: data, reason: shard-unavailable, severity: critical}
+            exp_annotations:
+              summary: "Writes to data/redis are failing: shard-unavailable."
+              description: A shard has no serving primary. Writes to data/redis, or to a part of its data, have failed for a minute or keep failing. The reason is shard-unavailable. Run "quorum-probe diagnose statefulset/redis -n data" first, and "quorum-probe explain shard-unavailable" for the remedy.
+              details: "Members that report blocked writes: none seen. Current findings: none."
 
   - name: A sidecar names the reason for which writes fail.
     interval: 15s
@@ -899,7 +961,7 @@ tests:
               severity: critical
             exp_annotations:
               summary: data/zk has no quorum.
-              description: The members of data/zk have been unable to form a majority for a minute, or they keep losing it. Stopped pods, the network and full disks are common causes. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe diagnose statefulset/zk -n data" first, and "quorum-probe explain no-majority" for the remedy.
+              description: The members of data/zk have been unable to form a majority for a minute, or they keep losing it. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe diagnose statefulset/zk -n data" first, and "quorum-probe explain no-majority" for the remedy.
               details: "Out of the quorum: zk-0. Current findings: none."
       - eval_time: 3m
         alertname: QuorumWritesFailing
@@ -1583,7 +1645,7 @@ tests:
               severity: critical
             exp_annotations:
               summary: data/zk has no quorum.
-              description: No scraped member of data/zk has been in a quorum for a minute. The servers are stopped, or they cannot reach each other. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe diagnose statefulset/zk -n data" first, and "quorum-probe explain all-members-out" for the remedy.
+              description: No scraped member of data/zk has been in a quorum for a minute. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe diagnose statefulset/zk -n data" first, and "quorum-probe explain all-members-out" for the remedy.
               details: "Out of the quorum: none seen. Current findings: none."
       - eval_time: 79m
         alertname: QuorumLost
@@ -1877,7 +1939,7 @@ tests:
               severity: critical
             exp_annotations:
               summary: a/data/zk has no quorum.
-              description: No scraped member of a/data/zk has been in a quorum for a minute. The servers are stopped, or they cannot reach each other. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe diagnose statefulset/zk -n data" first, and "quorum-probe explain all-members-out" for the remedy.
+              description: No scraped member of a/data/zk has been in a quorum for a minute. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe diagnose statefulset/zk -n data" first, and "quorum-probe explain all-members-out" for the remedy.
               details: "Out of the quorum: zk-0, zk-1, zk-2. Current findings: none."
       - eval_time: 4m
         alertname: QuorumNoLeader
@@ -2140,7 +2202,7 @@ tests:
               severity: critical
             exp_annotations:
               summary: data/one-controllers has no quorum.
-              description: No scraped member of data/one-controllers has been in a quorum for a minute. The servers are stopped, or they cannot reach each other. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe diagnose statefulset/one-controllers -n data" first, and "quorum-probe explain all-members-out" for the remedy.
+              description: No scraped member of data/one-controllers has been in a quorum for a minute. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe diagnose statefulset/one-controllers -n data" first, and "quorum-probe explain all-members-out" for the remedy.
               details: "Out of the quorum: one-controllers-0, one-controllers-1, one-controllers-2. Current findings: none."
       - eval_time: 10m
         alertname: QuorumTwoLeaders
@@ -2497,7 +2559,7 @@ tests:
               severity: critical
             exp_annotations:
               summary: zookeeper has no quorum.
-              description: No scraped member of zookeeper has been in a quorum for a minute. The servers are stopped, or they cannot reach each other. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe scan --ensemble" first, and "quorum-probe explain all-members-out" for the remedy.
+              description: No scraped member of zookeeper has been in a quorum for a minute. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe scan --ensemble" first, and "quorum-probe explain all-members-out" for the remedy.
               details: "Out of the quorum: zookeeper-1. Current findings: none."
 
   - name: The alerts name the job or the instance if the scrape job sets no labels.
@@ -2518,7 +2580,7 @@ tests:
               severity: critical
             exp_annotations:
               summary: quorum-probe has no quorum.
-              description: No scraped member of quorum-probe has been in a quorum for a minute. The servers are stopped, or they cannot reach each other. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe scan --ensemble" first, and "quorum-probe explain all-members-out" for the remedy.
+              description: No scraped member of quorum-probe has been in a quorum for a minute. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe scan --ensemble" first, and "quorum-probe explain all-members-out" for the remedy.
               details: "Out of the quorum: 10.0.0.1:4888. Current findings: none."
       - eval_time: 12m
         alertname: QuorumProbeUnlabelled
@@ -2840,5 +2902,5 @@ tests:
               severity: critical
             exp_annotations:
               summary: data/zk has no quorum.
-              description: The members of data/zk have been unable to form a majority for a minute, or they keep losing it. Stopped pods, the network and full disks are common causes. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe diagnose statefulset/zk -n data" first, and "quorum-probe explain no-majority" for the remedy.
+              description: The members of data/zk have been unable to form a majority for a minute, or they keep losing it. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe diagnose statefulset/zk -n data" first, and "quorum-probe explain no-majority" for the remedy.
               details: "Out of the quorum: zk-0. Current findings: members-unresolved on zk-0."

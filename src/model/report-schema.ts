@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { FINDING_CODES } from '../problems/findings.ts';
+import { MEMBER_CAUSES } from '../problems/outage-causes.ts';
 import { OUTAGE_REASONS } from '../problems/outage-reasons.ts';
 import { SEVERITIES } from '../problems/severity.ts';
 import { ensembleReportSchema } from './ensemble-schema.ts';
@@ -530,6 +531,16 @@ export const reportSchema = z
         .literal(true)
         .optional()
         .describe('Present if this member has seen no quorum for a minute, or keeps losing it.'),
+      causes: list(
+        z.strictObject({
+          code: oneOf(MEMBER_CAUSES).describe('The kind of fault.'),
+          peers: list(text)
+            .optional()
+            .describe('The members that have the fault. Absent if it is this member.'),
+        }),
+      )
+        .optional()
+        .describe('The faults of `quorum_probe_outage_cause`, apart from blocked writes.'),
       primary: z
         .literal(true)
         .optional()

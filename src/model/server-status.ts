@@ -37,6 +37,9 @@ export interface TrackedServerStatus {
   readonly wasReadable?: boolean | undefined;
 }
 
+/** The `reason` of a server that runs a script, which saved folders and the findings of sidecars contain. */
+export const BLOCKED_BY_SCRIPT = 'a long-running script or module command blocks the server';
+
 /** Creates a status in which every field that `fields` omits is null. */
 export function createServerStatus(
   state: ServerState,

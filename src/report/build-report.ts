@@ -46,6 +46,7 @@ import { runChecks } from './checks.ts';
 import { isDataCompared } from './findings/divergence.ts';
 import { describeMeshPaths } from './findings/mesh-paths.ts';
 import { getPeerSidecarsState } from './findings/peer-sidecars.ts';
+import { listOutageCauses } from './outage-causes.ts';
 
 /** The faults that were found in an evaluation, and their consequences. */
 interface Faults {
@@ -72,7 +73,7 @@ export function buildReport(evaluation: Evaluation, faults: Faults): Report {
     readiness: reportReadiness(readiness, observation, checks, findings),
     bootstrap: getReadinessOverride(readiness) !== null,
     verdict: isInDoubt ? 'unknown' : decideVerdict(quorumStatus, readiness, checks, findings),
-    quorum: { ...reportQuorum(evaluation, findings), ...reportOutages(faults) },
+    quorum: { ...reportQuorum(evaluation, findings), ...reportOutages(evaluation, faults) },
     checks,
     findings,
     ports: reportPorts(evaluation),
@@ -123,8 +124,13 @@ function reportQuorum(evaluation: Evaluation, findings: readonly Finding[]): Rep
   };
 }
 
-function reportOutages({ blocked, outages }: Faults): Partial<Report['quorum']> {
+function reportOutages(
+  evaluation: Evaluation,
+  { findings, blocked, outages }: Faults,
+): Partial<Report['quorum']> {
+  const causes = listOutageCauses(evaluation, findings, outages);
   return {
+    ...(causes.length > 0 && { causes }),
     ...(blocked.reason && { writesBlocked: true, writesBlockedBy: blocked.reason }),
     ...(blocked.memberFaults.length > 0 && { writeFaults: [...blocked.memberFaults] }),
     ...(outages.reported.includes('writes') && outages.reason && { writesFailing: outages.reason }),

@@ -107,7 +107,7 @@ test('each page is short, and reads no other alert', () => {
     const allowance = expr.includes('kube_statefulset_status_replicas_ready') ? 500 : 0;
     const maxLength = alert === 'QuorumTwoLeaders' ? 1700 : 900 + allowance;
     assert.ok(expr.length < maxLength, `${alert} has an expression of ${expr.length} characters`);
-    assert.ok(annotations.description.length < 700, alert);
+    assert.ok(annotations.description.replace(/\{\{.*?\}\}/g, '').length < 400, alert);
   }
   assert.doesNotMatch(rulesText, /ALERTS/);
 });
@@ -122,11 +122,6 @@ test('each page has a reason, and names the ensemble and the first command', () 
 
 test('a comment stands above each alert', () => {
   assert.equal(rulesText.match(/^ *# .+\n *- alert: /gm)?.length, alerts.length);
-});
-
-test("no summary or description uses query, which Grafana's ruler lacks", () => {
-  for (const { alert, annotations } of alerts)
-    assert.doesNotMatch(annotations.summary + annotations.description, /\| query/, alert);
 });
 
 test('no group has more than the 20 rules that Mimir accepts by default', () => {
@@ -178,7 +173,11 @@ test('the runbook has the anchor of each alert, to which a runbook URL links', (
 
 test('the alerts query only exported metrics', () => {
   for (const { alert, annotations, expr } of alerts)
-    assert.deepEqual(findUnknownNames(`${expr} ${annotations.details}`), [], alert);
+    assert.deepEqual(
+      findUnknownNames(`${expr} ${annotations.description} ${annotations.details}`),
+      [],
+      alert,
+    );
 });
 
 test('the recording rules query only exported metrics', () => {

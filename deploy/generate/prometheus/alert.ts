@@ -31,11 +31,9 @@ interface AlertFields {
   /** How long the alert continues after the expression has become false. */
   readonly keepFiringFor?: string;
   readonly summary: string;
+  /** It must be true without the results of the template function `query`, which returns none in Grafana's ruler. */
   readonly description: string;
-  /**
-   * Lists the affected members. Only this annotation may use the template function `query`, which
-   * Grafana's ruler lacks.
-   */
+  /** Lists the affected members. */
   readonly details?: string;
   /** The argument of `quorum-probe explain`, if it is not the alert's name. */
   readonly explainedBy?: string;

@@ -76,7 +76,7 @@ function buildNoLeaderAlert(context: AlertContext): Alert {
     severity: 'critical',
     reason: 'no-leader',
     summary: `${templates.ensemble} has no leader.`,
-    description: `All members of ${templates.ensemble} were scraped and none is the leader.`,
+    description: `${templates.nameCause()}All members of ${templates.ensemble} were scraped and none is the leader.`,
     details: `Members in a leader election:${listPodsWith(context, 'quorum_probe_member_role', 'role="looking"')}.`,
     supersededBy: 'QuorumLost',
   };
@@ -95,7 +95,7 @@ function buildMarginAlerts(context: AlertContext): readonly Alert[] {
       severity: 'critical',
       reason: 'no-margin',
       summary: `${templates.ensemble} loses its quorum with one more failure.`,
-      description: `${templates.ensemble} has had only a bare majority of its voters for 15 minutes. Do not restart any member that still works.`,
+      description: `${templates.nameCause()}${templates.ensemble} has had only a bare majority of its voters for 15 minutes. Do not restart any member that still works.`,
       details: `Out of the quorum:${listPodsOutOfQuorum(context)}. Critical findings:${listCriticalFindings(context)}.`,
     },
     {

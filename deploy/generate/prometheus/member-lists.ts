@@ -47,13 +47,18 @@ export function listCurrentFindings({ templates }: AlertContext): string {
 }
 
 /** Lists the pods for which the selected gauge is 1. */
-export function listPodsWith({ templates }: AlertContext, metric: string, matchers = ''): string {
+export function listPodsWith(
+  { templates }: AlertContext,
+  metric: string,
+  matchers = '',
+  none = 'none seen',
+): string {
   return templates.listInEnsemble({
     metric,
     matchers,
     where: ' == 1',
     sortBy: 'pod',
     shown: LISTED_POD,
-    none: 'none seen',
+    none,
   });
 }

@@ -84,7 +84,7 @@ function buildLostAlerts(context: AlertContext): readonly OutagePage[] {
         `or ${on} ${isReported}`,
       ].join('\n'),
       summary,
-      description: `The members of ${ensemble} have been unable to form a majority for a minute, or they keep losing it. Stopped pods, the network and full disks are common causes. ${SPLIT_BRAIN_CAUTION}`,
+      description: `${templates.nameCause()}The members of ${ensemble} have been unable to form a majority for a minute, or they keep losing it. ${SPLIT_BRAIN_CAUTION}`,
       details,
     },
     {
@@ -103,7 +103,7 @@ function buildLostAlerts(context: AlertContext): readonly OutagePage[] {
       ].join('\n'),
       for: UNBROKEN,
       summary,
-      description: `No scraped member of ${ensemble} has been in a quorum for a minute. The servers are stopped, or they cannot reach each other. ${SPLIT_BRAIN_CAUTION}`,
+      description: `${templates.nameCause()}No scraped member of ${ensemble} has been in a quorum for a minute. ${SPLIT_BRAIN_CAUTION}`,
       details,
     },
     {
@@ -147,7 +147,7 @@ function buildWritesFailingAlert(context: AlertContext): OutagePage {
       `or on ${formatLabels(settings, 'reason')} last_over_time(${writesFailing.record}[${EVIDENCE_WINDOW}]) == 1`,
     ].join('\n'),
     summary: `Writes to ${ensemble} are failing: {{ $labels.reason }}.`,
-    description: `Writes to ${ensemble}, or to a part of its data, have failed for a minute or keep failing. The reason is {{ $labels.reason }}.`,
+    description: `${templates.nameCause({ hasReason: true })}Writes to ${ensemble}, or to a part of its data, have failed for a minute or keep failing. The reason is {{ $labels.reason }}.`,
     details: `Members that report blocked writes:${listPodsWith(context, WRITES_BLOCKED)}. Current findings:${listCurrentFindings(context)}.`,
   };
 }
@@ -155,6 +155,12 @@ function buildWritesFailingAlert(context: AlertContext): OutagePage {
 function buildWritesAloneAlert(context: AlertContext): OutagePage {
   const { settings, templates, records } = context;
   const { ensemble } = templates;
+  const writers = listPodsWith(
+    context,
+    'quorum_probe_finding',
+    matchFindings('QuorumLost'),
+    'one pod',
+  );
   return {
     name: 'QuorumLost',
     reason: 'accepts-writes-alone',
@@ -167,7 +173,6 @@ function buildWritesAloneAlert(context: AlertContext): OutagePage {
       `unless on ${formatLabels(settings)} ${selectContradiction(settings, records)}`,
     ].join('\n'),
     summary: `${ensemble} has no quorum, but a member accepts writes alone.`,
-    description: `A member of ${ensemble} accepts writes without the others. Restoring the other members can discard those writes, so back up its data first. ${SPLIT_BRAIN_CAUTION}`,
-    details: `Accepting writes:${listPodsWith(context, 'quorum_probe_finding', matchFindings('QuorumLost'))}.`,
+    description: `The server on${writers} accepts writes without the other members of ${ensemble}. Restoring the other members can discard those writes, so back up its data first. ${SPLIT_BRAIN_CAUTION}`,
   };
 }

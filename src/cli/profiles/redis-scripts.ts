@@ -1,7 +1,8 @@
+import { BLOCKED_BY_SCRIPT } from '../../model/server-status.ts';
 import { createStep, type Step } from '../../problems/steps.ts';
 import { GUIDES } from '../../profiles/recovery-guides.ts';
 
-/** A sidecar's finding has the reason only as text, which is the adapter's description of the error BUSY. */
+/** A sidecar's finding has the reason only as text. */
 export function reportsBlockingScript({
   code,
   summary,
@@ -9,7 +10,7 @@ export function reportsBlockingScript({
   code: string;
   summary: string;
 }): boolean {
-  return code === 'server-not-serving' && summary.includes('a long-running script');
+  return code === 'server-not-serving' && summary.includes(BLOCKED_BY_SCRIPT);
 }
 
 /**

@@ -1,4 +1,9 @@
-import { createServerStatus, isReadable, type ServerStatus } from '../../model/server-status.ts';
+import {
+  BLOCKED_BY_SCRIPT,
+  createServerStatus,
+  isReadable,
+  type ServerStatus,
+} from '../../model/server-status.ts';
 import { readBasicCredentials } from '../client-connection.ts';
 import type { ConnectionRefusal } from '../server/adapter.ts';
 import {
@@ -165,7 +170,7 @@ const ERROR_MEANINGS: Readonly<Record<string, ErrorMeaning>> = {
   LOADING: { state: 'not-serving', reason: 'the server is loading its data set' },
   BUSY: {
     state: 'not-serving',
-    reason: 'a long-running script or module command blocks the server',
+    reason: BLOCKED_BY_SCRIPT,
     // A server that does not serve may normally stop, but this one still has its data in memory.
     stopRisk:
       'the server is blocked and may have the last copy of its data; wait for the command, or run SCRIPT KILL or FUNCTION KILL',

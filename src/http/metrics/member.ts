@@ -16,6 +16,7 @@ import {
   toSeconds,
   type Value,
 } from './definition.ts';
+import { outageCauseMetric } from './outage-cause.ts';
 
 const verdictChanges: MetricSeriesDefinition = {
   labels: ['from', 'to'],
@@ -100,6 +101,7 @@ export const memberMetrics: readonly MetricDefinition[] = [
       endsWithZero: true,
     },
   ),
+  outageCauseMetric,
   defineGauge(
     'quorum_probe_primary',
     'Whether the server accepts writes as the primary of the whole ensemble: a leader in a quorum, a standalone server or a primary data server. Always 0 in a system with shards, and with --ensemble-size 1. If several groups are monitored, it is 1 only while a peer accepts the writes of the same group.',

@@ -45,6 +45,8 @@ async function damageLogs(deployment: LoadedDeployment, record: StoredRecord) {
   };
 }
 
+const TWO_STOPPED = new RegExp(`The server is not running on ${DAMAGED.join(' and ')}`);
+
 /** Returns the incident with a survivor that is current, and the one with a survivor that is behind. */
 function defineCorruptLogs(
   expected: Pick<Incident, 'title' | 'headline' | 'cause'>,
@@ -52,7 +54,7 @@ function defineCorruptLogs(
   comparison: string,
   repair: readonly string[],
 ): Incident[] {
-  const common = { ...expected, alert: 'QuorumLost' } as const;
+  const common = { ...expected, alert: 'QuorumLost', sentence: TWO_STOPPED } as const;
   const fault = { damaged: DAMAGED, kept: SURVIVOR };
   return [
     {
@@ -93,6 +95,7 @@ const TWO_CORRUPT_LOGS = defineCorruptLogs(
 export const SNAPSHOTS_DELETED: Incident = {
   title: `two members lose their snapshots${BEHIND}`,
   alert: 'QuorumLost',
+  sentence: TWO_STOPPED,
   headline: /No quorum.*snapshot/,
   cause: 'snapshot-missing',
   isSurvivorBehind: true,
@@ -114,6 +117,7 @@ export const SNAPSHOTS_DELETED: Incident = {
 const ONE_DIVERGED: Incident = {
   title: 'a member returns with one znode that differs',
   alert: 'QuorumDataDiverged',
+  sentence: /Members of \S+ held different data after the same transaction[^.]+/,
   headline: /the data of db-0 differs from that of the majority/,
   cause: 'data-diverged',
   actions: ['back-up-all-volumes', 'move-version-2', 'restart-pods'],
@@ -138,7 +142,7 @@ const TWO_CORRUPT_WALS = defineCorruptLogs(
 
 /** Returns the incident in which both volumes are gone, and the one in which only db-1's has the newest writes. */
 function defineLostClaims(
-  expected: Pick<Incident, 'title' | 'headline' | 'cause' | 'actions'>,
+  expected: Pick<Incident, 'title' | 'sentence' | 'headline' | 'cause' | 'actions'>,
   prepare?: (deployment: LoadedDeployment) => Promise<unknown>,
 ): Incident[] {
   const common = { ...expected, alert: 'QuorumLost' } as const;
@@ -167,6 +171,7 @@ function defineLostClaims(
 
 const TWO_DELETED_CLAIMS = defineLostClaims({
   title: 'two claims are deleted',
+  sentence: TWO_STOPPED,
   headline: /No quorum.*the member lost its data/,
   cause: 'member-data-lost',
   actions: ['back-up-kept-members', 'move-data-directory', 'register-member'],
@@ -180,6 +185,7 @@ async function registerFourthVoter({ shell }: LoadedDeployment): Promise<void> {
 const VOTER_NEVER_STARTED: Incident = {
   title: 'a fourth voter is registered and never starts',
   alert: 'QuorumMarginZero',
+  sentence: /DNS shows no pod for db-3/,
   headline: /db-3 is a voter, but it has no pod/,
   cause: 'voter-never-started',
   actions: ['remove-unstarted-voter'],
@@ -189,6 +195,7 @@ const VOTER_NEVER_STARTED: Incident = {
 const VOTER_NEVER_STARTED_AND_CLAIM_DELETED: Incident = {
   title: `${VOTER_NEVER_STARTED.title}, and a member loses its volume`,
   alert: 'QuorumLost',
+  sentence: /The server is not running on db-2/,
   headline: /No quorum.*db-3 is a voter, but it has no pod/,
   cause: 'voter-never-started',
   actions: ['back-up-kept-members', 'add-to-initial-cluster', 'register-member'],
@@ -203,6 +210,7 @@ const VOTER_NEVER_STARTED_AND_CLAIM_DELETED: Incident = {
 const TWO_PENDING_CLAIMS = defineLostClaims(
   {
     title: 'two new claims have a storage class that does not exist',
+    sentence: new RegExp(`DNS shows no pod for ${DAMAGED.join(' and ')}`),
     headline: /No quorum/,
     cause: 'storage-class-missing',
     actions: ['back-up-kept-members', 'bind-new-volume'],
@@ -234,6 +242,7 @@ async function damageMasters(
 const ALL_MASTERS_CORRUPT: Incident = {
   title: 'the append-only files of all masters are corrupt',
   alert: 'QuorumLost',
+  sentence: /The server is not running on db-\d, db-\d and db-\d/,
   headline: /(?:No|lost) quorum.*the append-only file is corrupt/,
   cause: 'corrupt-append-only-file',
   actions: ['compare-append-only-files', 'promote-replica', 'move-append-only-files'],
@@ -272,9 +281,11 @@ const ALL_REPLICAS_BEHIND: Incident = {
 
 function defineLostShard(
   isRetained: boolean,
-): Pick<Incident, 'alert' | 'headline' | 'cause' | 'inject'> {
+): Pick<Incident, 'alert' | 'sentence' | 'headline' | 'cause' | 'inject'> {
   return {
     alert: 'QuorumWritesFailing',
+    sentence:
+      /Other members have no working connection to db-\d and db-\d|A shard has no serving primary/,
     headline: /Writes are failing \(shard-unavailable\)/,
     cause: 'server-rejects-work',
     async inject(deployment) {
@@ -313,6 +324,7 @@ const SHARD_RETAINED: Incident = {
 const ENDLESS_SCRIPT: Incident = {
   title: 'a script that has written never ends',
   alert: 'QuorumWritesFailing',
+  sentence: /A long-running script blocks db-\d/,
   headline: /Writes are failing.*a long-running script blocks/,
   cause: 'blocked-by-script',
   actions: ['kill-script', 'check-append-only', 'shut-down-without-saving'],

@@ -99,6 +99,7 @@ async function runIncident(deployment: Deployment, incident: Incident): Promise<
     const fault = (await incident.inject({ ...deployment, ...control })) ?? {};
     const page = await pager.waitForPage(incident.alert, incident.pageWithinMs);
     const pagedMs = performance.now();
+    console.log(page);
     const countsAtPage = control.countWrites();
     const observer = await observeResponse(deployment, incident, fault, control);
     const end = await createResponder(shell, page, observer)
@@ -111,6 +112,7 @@ async function runIncident(deployment: Deployment, incident: Incident): Promise<
     await waitForRollingUpdate(deployment);
     const replicas = incident.finalReplicas ?? setup.replicas;
     await waitForHealth({ ...deployment, setup: { ...setup, replicas } });
+    assert.match(page, new RegExp(`^(?:${incident.sentence.source})\\. `));
     const summary = `${incident.alert} after ${formatSeconds((pagedMs - startedMs) / 1000)}, ${incident.cause}, ${end === 'stop' ? 'stopped' : 'healthy'} ${formatSeconds((respondedMs - pagedMs) / 1000)} after the page`;
     return { summary, countsAtPage };
   }).finally(pager.stop);

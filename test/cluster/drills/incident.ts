@@ -27,6 +27,8 @@ export interface Incident {
   readonly title: string;
   readonly alert: 'QuorumLost' | 'QuorumWritesFailing' | 'QuorumDataDiverged' | 'QuorumMarginZero';
   readonly pageWithinMs?: number;
+  /** The first sentence of the page, without its period. */
+  readonly sentence: RegExp;
   readonly headline: RegExp;
   /** The code of the first cause on the first screen. */
   readonly cause: string;

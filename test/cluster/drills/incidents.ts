@@ -12,6 +12,7 @@ import type { Drill, Incident } from './incident.ts';
 const SCALED_TO_ONE: Incident = {
   title: 'the StatefulSet is scaled to one pod',
   alert: 'QuorumLost',
+  sentence: /DNS shows no pod for db-1 and db-2/,
   headline: /No quorum/,
   cause: 'scaled-below-voters',
   async inject({ shell }) {
@@ -22,6 +23,7 @@ const SCALED_TO_ONE: Incident = {
 const MISSING_COMMAND: Incident = {
   title: 'two pods get a command that does not exist',
   alert: 'QuorumLost',
+  sentence: /The server is not running on db-1 and db-2/,
   headline: /No quorum.*new revision/,
   cause: 'container-start-failed',
   isCausedByRevision: true,
@@ -41,6 +43,7 @@ const MISSING_COMMAND: Incident = {
 const TWO_FROZEN: Incident = {
   title: 'two servers are frozen',
   alert: 'QuorumLost',
+  sentence: /The server does not respond on db-0 and db-1/,
   headline: /No quorum.*db-0 and db-1 are hung$/,
   cause: 'hung',
   async inject({ namespace }) {
@@ -55,6 +58,7 @@ const TWO_FROZEN: Incident = {
 const QUOTA: Incident = {
   title: 'a quota keeps two deleted pods from returning',
   alert: 'QuorumLost',
+  sentence: /DNS shows no pod for db-1 and db-2/,
   headline: /No quorum.*cannot be created$/,
   cause: 'pod-creation-failed',
   actions: ['raise-quota'],
@@ -85,7 +89,10 @@ async function moveMasterToFirstPod(deployment: Deployment): Promise<void> {
   await completeStep(deployment, 'assertSynced');
 }
 
-function expectRefusal(reason: string, action: string): Omit<Incident, 'title' | 'inject'> {
+function expectRefusal(
+  reason: string,
+  action: string,
+): Omit<Incident, 'title' | 'sentence' | 'inject'> {
   return {
     alert: 'QuorumWritesFailing',
     headline: new RegExp(`Writes are failing \\(${reason}\\)`),
@@ -96,6 +103,7 @@ function expectRefusal(reason: string, action: string): Omit<Incident, 'title' |
 
 const MEMORY_FULL: Incident = {
   title: 'the master reaches maxmemory',
+  sentence: /The server has reached its memory limit on db-0/,
   ...expectRefusal('memory-full', 'raise-maxmemory'),
   async inject(deployment) {
     await runRedisCli(deployment, 'config set maxmemory 100kb');
@@ -105,6 +113,7 @@ const MEMORY_FULL: Incident = {
 
 const SAVE_FAILED: Incident = {
   title: 'the master may not write to its volume',
+  sentence: /The server cannot save its data to disk on db-0/,
   ...expectRefusal('save-failed', 'correct-permissions'),
   async inject(deployment) {
     // Such a master also rejects PING, so the Sentinels would otherwise end the outage before it pages.
@@ -122,6 +131,7 @@ const SAVE_FAILED: Incident = {
 
 const REPLICA_FROZEN: Incident = {
   title: 'a replica that min-replicas-to-write needs is frozen',
+  sentence: /Fewer replicas than a write requires follow db-0/,
   ...expectRefusal('replicas-missing', 'restart-silent-replicas'),
   async inject(deployment) {
     const faults = await startFaultInjector();
@@ -133,6 +143,7 @@ const REPLICA_FROZEN: Incident = {
 
 const MASTER_LEFT_ALONE: Incident = {
   ...SCALED_TO_ONE,
+  sentence: /The server on db-0 accepts writes without the other members of \S+/,
   cause: 'accepts-writes-alone',
   actions: ['back-up-lone-writer'],
 };

@@ -39,6 +39,8 @@ const HEAP_TOO_SMALL: Incident = {
   title: 'the data outgrows the heap',
   pageWithinMs: CRASH_LOOP_PAGE_MS,
   alert: 'QuorumLost',
+  // The page can come at any moment of the crash loop.
+  sentence: /The server (?:is not running|does not respond|keeps leaving the quorum) on db-\d[^.]*/,
   headline: /the JVM ran out of memory/,
   cause: 'heap-exhausted',
   actions: ['raise-heap'],
@@ -61,6 +63,7 @@ const HEAP_TOO_SMALL: Incident = {
 const UNMATCHED_NODE_SELECTOR: Incident = {
   title: 'two pods get a nodeSelector that matches no node',
   alert: 'QuorumLost',
+  sentence: /DNS shows no pod for db-0 and db-1/,
   headline: /No quorum.*nodeSelector\.pool/,
   cause: 'pod-unschedulable',
   isCausedByRevision: true,
@@ -76,6 +79,7 @@ const UNMATCHED_NODE_SELECTOR: Incident = {
 const ALL_PODS_MOVED: Incident = {
   title: 'all pods return with new addresses',
   alert: 'QuorumLost',
+  sentence: /The server dials former addresses of its peers on db-\d[^.]*/,
   headline: /(?:No|lost) quorum/,
   cause: 'stale-peer-address',
   actions: ['meet-moved-nodes'],
@@ -120,6 +124,7 @@ function requireSasl(manifest: string): string {
 const SASL_HALF_ROTATED: Incident = {
   title: 'only one section of the JAAS file gets a new password',
   alert: 'QuorumLost',
+  sentence: /The handshake with the peers fails on db-\d[^.]*/,
   headline: /No quorum.*SASL authentication between members fails/,
   cause: 'sasl-failed',
   actions: ['correct-jaas-file'],

@@ -95,6 +95,8 @@ function createSidecar(
     quorumTimer = updateOutageTimer(quorumTimer, nowMs, isLost, isInterrupted);
     writesTimer = updateOutageTimer(writesTimer, nowMs, blockedBy !== undefined);
     samples['quorum_probe_quorum_lost'] = Number(isOutage(quorumTimer));
+    if (release !== '0.10.0')
+      setWhileActive('quorum_probe_outage_cause,cause="A member has no quorum"', isLost);
     samples['quorum_probe_primary'] = Number(isPrimary);
     for (const reason of reasons) {
       const isFailing = isOutage(writesTimer) && reason === latestReason;

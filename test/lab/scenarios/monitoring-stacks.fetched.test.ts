@@ -111,6 +111,8 @@ test('the shipped rules and dashboards work on other stacks', { skip }, async (t
           ),
           JSON.stringify(annotations),
         );
+      const descriptions = pages.map(({ annotations }) => annotations['description']);
+      assert.ok(descriptions.some((text) => text?.startsWith('A member has no quorum. The ')));
       const details = pages.map(({ annotations }) => annotations['details']);
       assert.ok(details.some((text) => text?.startsWith('Out of the quorum: db-0, db-1, db-2.')));
     });

@@ -1,0 +1,82 @@
+/** Lists what this member knows about the origin of an outage. The alerting rules choose among the lists of all members. */
+
+import type { Finding, Report } from '../model/report.ts';
+import { BLOCKED_BY_SCRIPT } from '../model/server-status.ts';
+import type { ServerFault } from '../model/vocabulary.ts';
+import type { FindingCode } from '../problems/findings.ts';
+import type { MemberCause } from '../problems/outage-causes.ts';
+import type { Evaluation } from '../quorum/evaluation.ts';
+import { getFreshServerStatus } from '../quorum/local/server-faults.ts';
+import type { Outages } from '../quorum/outages.ts';
+import { listAbsentPods } from './findings/absent-pods.ts';
+import { explainDnsOutage } from './findings/member-dns.ts';
+
+type Causes = NonNullable<Report['quorum']['causes']>;
+
+const CAUSE_BY_FAULT: Readonly<Partial<Record<ServerFault, MemberCause>>> = {
+  'not-running': 'server-stopped',
+  hung: 'server-hung',
+  syncing: 'syncing',
+  'port-closed': 'not-serving',
+  'not-serving': 'not-serving',
+};
+
+const CAUSE_BY_FINDING: Readonly<Partial<Record<FindingCode, MemberCause>>> = {
+  'ztunnel-down': 'mesh-fault',
+  'mesh-loopback-delivery': 'mesh-fault',
+  'mesh-refuses-peers': 'mesh-fault',
+  'exhausted-passthrough-ports': 'mesh-fault',
+  'loopback-only-listener': 'wrong-listener',
+  'listener-address-mismatch': 'wrong-listener',
+  'stale-peer-address': 'old-addresses',
+  'file-descriptors-exhausted': 'descriptors-exhausted',
+  'handshake-fails': 'handshake-fails',
+};
+
+export function listOutageCauses(
+  evaluation: Evaluation,
+  findings: readonly Finding[],
+  outages: Outages,
+): Causes {
+  const own = [...new Set(listOwnCauses(evaluation, findings, outages))];
+  return [...own.map((code) => ({ code })), ...listPeerCauses(evaluation)];
+}
+
+function listOwnCauses(
+  evaluation: Evaluation,
+  findings: readonly Finding[],
+  outages: Outages,
+): MemberCause[] {
+  const { inQuorum, inQuorumByLinks, fault } = evaluation.quorumStatus;
+  // The findings of a member that is in a quorum have not caused an outage.
+  if (inQuorum.kind === 'in') return outages.reported.includes('quorum') ? ['keeps-leaving'] : [];
+  const isBlocked =
+    getFreshServerStatus(evaluation.observation)?.status.reason === BLOCKED_BY_SCRIPT;
+  const causes: (MemberCause | null | undefined)[] = [
+    isBlocked ? 'script-running' : fault && CAUSE_BY_FAULT[fault],
+    explainDnsOutage(evaluation) && 'dns-down',
+    inQuorumByLinks.kind === 'out' ? 'too-few-peers' : null,
+    ...findings.map(({ code }) => CAUSE_BY_FINDING[code]),
+  ];
+  return causes.filter((cause) => cause != null);
+}
+
+function listPeerCauses(evaluation: Evaluation): Causes {
+  // A stopped server has no connections, which says nothing about its peers.
+  if (evaluation.quorumStatus.role === 'absent') return [];
+  const disconnected = evaluation.peers.filter(
+    ({ status }) => status === 'missing' || status === 'connecting' || status === 'stalled',
+  );
+  // A follower needs no connection to another follower, but it still sees that name disappear.
+  const isLinked = (name: string): boolean =>
+    evaluation.peers.some((peer) => peer.name === name && peer.status === 'linked');
+  const absent = listAbsentPods(evaluation).filter(({ name }) => !isLinked(name));
+  return (
+    [
+      ['pods-absent', absent],
+      ['peers-disconnected', disconnected],
+    ] as const
+  ).flatMap(([code, members]) =>
+    members.length === 0 ? [] : { code, peers: members.map(({ name }) => name) },
+  );
+}
