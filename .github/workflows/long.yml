@@ -83,4 +83,5 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - run: .ci/run npm run test:cluster -- story mesh network-policies closed-ports nodes simulation rollout-job acceptance first-steps drills dual-stack
+          fetch-depth: 0
+      - run: .ci/run npm run test:cluster -- story mesh network-policies closed-ports nodes simulation rollout-job acceptance first-steps drills dual-stack upgrade.test

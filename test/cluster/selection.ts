@@ -38,6 +38,7 @@ const NODE_ONLY = [
   'network-policies.test.ts',
   'nodes.test.ts',
   'simulation.test.ts',
+  'upgrade.test.ts',
 ];
 
 /** The add-ons that each test file needs. */
@@ -50,6 +51,7 @@ const EXTRAS: ReadonlyMap<string, readonly Extra[]> = new Map([
   ['mesh-peers.test.ts', ['istio']],
   ['prometheus.test.ts', ['prometheus']],
   ['simulation.test.ts', ['controllers']],
+  ['upgrade.test.ts', ['previous-release', 'prometheus']],
   [STORY, ['istio']],
 ]);
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 
 const repository = join(import.meta.dirname, '../../..');
 
@@ -13,7 +13,7 @@ const README_STEPS = {
 
 /** Returns a section of the manual, including its subsections. */
 export function readSection(page: string, heading: string): string {
-  const text = readFileSync(join(repository, page), 'utf8');
+  const text = readFileSync(resolve(repository, page), 'utf8');
   const start = [...text.matchAll(/^(#{2,}) (.*)\n/gm)].find(([, , title]) => title === heading);
   assert.ok(start !== undefined, `${page} has no section "${heading}"`);
   const [line, level = ''] = start;
@@ -73,15 +73,15 @@ export function readRemovalCommands(): string[] {
   return commands;
 }
 
-function readYamlOfStep(step: keyof typeof README_STEPS): string {
-  const [text] = readCodeBlocks('README.md', README_STEPS[step], 'yaml');
+function readYamlOfStep(step: keyof typeof README_STEPS, readme = 'README.md'): string {
+  const [text] = readCodeBlocks(readme, README_STEPS[step], 'yaml');
   assert.ok(text !== undefined, `the README has no YAML under "${README_STEPS[step]}"`);
   return text;
 }
 
 /** Returns the YAML that a step of the README tells the reader to paste, as a patch for a StatefulSet. */
-export function readPastedStatefulSet(step: 'monitoring' | 'readiness'): string {
-  return `apiVersion: apps/v1\nkind: StatefulSet\nmetadata: {name: zookeeper}\n${readYamlOfStep(step)}\n`;
+export function readPastedStatefulSet(step: 'monitoring' | 'readiness', readme?: string): string {
+  return `apiVersion: apps/v1\nkind: StatefulSet\nmetadata: {name: zookeeper}\n${readYamlOfStep(step, readme)}\n`;
 }
 
 /** Returns the YAML with which the README gives the monitoring container a password. */

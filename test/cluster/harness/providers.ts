@@ -6,7 +6,8 @@ import { cacheFolder } from './cache.ts';
 import { IMAGES } from './images.ts';
 
 /** An add-on that only some tests need. The large images are those of Elasticsearch and Cassandra. */
-export type Extra = 'controllers' | 'dual-stack' | 'istio' | 'large-images' | 'prometheus';
+export type Extra =
+  'controllers' | 'dual-stack' | 'istio' | 'large-images' | 'previous-release' | 'prometheus';
 
 /**
  * Creates and removes a cluster. The tests do not depend on the provider; they only use the
@@ -69,6 +70,8 @@ function createNodeProvider(): Provider {
       );
       for (const flags of [[], ['--rollout']])
         await runWithOutput(process.execPath, script('load-probe.ts'), ...flags);
+      if (extras.includes('previous-release'))
+        await runWithOutput(process.execPath, script('load-probe.ts'), '--previous');
       if (extras.includes('istio')) await runWithOutput(script('istio/install'));
     },
     down: () => runWithOutput(script('down')),
