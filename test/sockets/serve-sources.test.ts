@@ -164,7 +164,14 @@ test('if netlink is required but denied, startup fails with a one-line remedy', 
     const [file = '', ...args] = WITHOUT_NETLINK;
     const ran = spawnSync(
       file,
-      [...args, process.execPath, built.path, command, '--socket-source=netlink'],
+      [
+        ...args,
+        process.execPath,
+        built.path,
+        command,
+        '--profile=zookeeper',
+        '--socket-source=netlink',
+      ],
       { encoding: 'utf8' },
     );
     assert.equal(ran.status, 2, ran.stderr);
@@ -180,7 +187,12 @@ test('the scan command reports netlink as its source', async (t) => {
   const server = createServer().listen(0, '127.0.0.1');
   t.after(() => server.close());
   await once(server, 'listening');
-  const { stdout } = built.run(['scan', '--json', '--socket-source=netlink']);
+  const { stdout } = built.run([
+    'scan',
+    '--json',
+    '--profile=zookeeper',
+    '--socket-source=netlink',
+  ]);
   const report: Report = JSON.parse(stdout);
   assert.equal(report.scan.source, 'netlink');
   assert.equal(report.scan.error, null);
