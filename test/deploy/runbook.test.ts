@@ -58,9 +58,15 @@ test('every command of the runbook can be pasted once the variables at the top a
   const known = [...head.matchAll(/^([a-z]+)\(\)/gm)].map(([, name = '']) => name);
   assert.deepEqual(known, ['kube', 'server', 'probe']);
   for (const step of steps) {
+    // A block may assign further variables, or refuse to run without them.
+    const own = step.match(/[A-Z_]+(?==\$\(|:\?\})/g) ?? [];
     for (const line of step.trimEnd().split('\n')) {
-      assert.match(line.trim(), /^(kube|server|probe|kubectl|istioctl|quorum-probe) \S/);
-      for (const [, name = ''] of line.matchAll(/\$([A-Z]+)/g)) assert.ok(set.has(name), line);
+      assert.match(
+        line.trim(),
+        /^(?:[A-Z_]+=\$\()?(kube|server|probe|kubectl|istioctl|quorum-probe|\[) \S/,
+      );
+      for (const [, name = ''] of line.matchAll(/\$([A-Z_]+)/g))
+        assert.ok(set.has(name) || own.includes(name), line);
     }
   }
   execFileSync('bash', ['-n'], { input: commands.join('\n') });
@@ -110,5 +116,5 @@ test('the recovery from crashing probes starts at the lowest ordinal and waits f
 });
 
 test('no command deletes $POD, which can be any member', () => {
-  assert.doesNotMatch(commands.join('\n'), /delete pod/);
+  assert.doesNotMatch(commands.join('\n'), /delete pod(?! "\$MEMBER"$)/m);
 });

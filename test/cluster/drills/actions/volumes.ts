@@ -43,7 +43,7 @@ const replacedVolumes = new Set<string>();
 
 /** Returns the runbook's commands that give a volume back to its claim, with the values of their variables. */
 export function formatVolumeReturn(
-  variables: Record<'NAMESPACE' | 'POD' | 'CLAIM' | 'VOLUME', string>,
+  variables: Record<'NAMESPACE' | 'MEMBER' | 'CLAIM' | 'VOLUME', string>,
 ): string {
   const [functions = ''] = readCodeBlocks(RUNBOOK, 'Start here', 'sh');
   const [commands = assert.fail('the runbook has no commands')] = readCodeBlocks(
@@ -69,7 +69,7 @@ async function restoreVolume(shell: Shell, pod: string): Promise<boolean> {
   if (original === undefined) return false;
   if (claim.spec.volumeName !== undefined) replacedVolumes.add(claim.spec.volumeName);
   await shell.run(
-    formatVolumeReturn({ NAMESPACE: namespace, POD: pod, CLAIM: name, VOLUME: original }),
+    formatVolumeReturn({ NAMESPACE: namespace, MEMBER: pod, CLAIM: name, VOLUME: original }),
   );
   return true;
 }
