@@ -242,7 +242,12 @@ test('a drill fails if the advice rolls back a revision that is not its fault', 
 test("the runbook's commands delete a claim only after they have retained its new volume", async (t) => {
   const { causes } = await diagnoseSaved(t, 'etcd-two-volumes');
   assert.match(causes[0]?.remedy ?? '', /explain restoring-a-retained-volume/);
-  const script = formatVolumeReturn({ NAMESPACE: 'ns', POD: 'db-1', CLAIM: 'data', VOLUME: 'old' });
+  const script = formatVolumeReturn({
+    NAMESPACE: 'ns',
+    MEMBER: 'db-1',
+    CLAIM: 'data',
+    VOLUME: 'old',
+  });
   function listChanges(newVolume: string, failing = 'nothing'): string[] {
     const kubectl = `kubectl() { case "$*" in *volumeName*) echo ${newVolume} ;; *get*|wait*) ;; *'${failing}'*) return 1 ;; *) echo "$*" ;; esac; }`;
     const output = execFileSync('sh', ['-c', `${kubectl}\n${script}`], { encoding: 'utf8' });

@@ -82,7 +82,7 @@ group.1=1:2:3
 `;
   const light = await scanWith(t, LEADER, `${servers}weight.3=3\n`);
   assert.equal(parseReport(light).inQuorum, false);
-  const { weights, ...quorum } = parseReport(light).quorum;
+  const { weights, causes: _, ...quorum } = parseReport(light).quorum;
   assert.deepEqual(quorum, {
     size: 3,
     majority: null,

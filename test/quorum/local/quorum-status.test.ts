@@ -397,7 +397,14 @@ test('margin is the number of voters that may still be lost', () => {
     primary: true,
   });
   const one = scanOnce(member(POD, 'leader'), { ensemble: createSizedEnsemble(5) });
-  assert.deepEqual(one.quorum, { size: 5, majority: 3, votes: 1, margin: -2, evidence: 'none' });
+  assert.deepEqual(one.quorum, {
+    size: 5,
+    majority: 3,
+    votes: 1,
+    margin: -2,
+    evidence: 'none',
+    causes: [{ code: 'too-few-peers' }],
+  });
   const learner = scanOnce([CLIENT, ELECTION, TO(PEER)], { ensemble: THREE });
   assert.deepEqual(learner.quorum, {
     size: 3,

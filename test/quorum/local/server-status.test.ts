@@ -103,7 +103,8 @@ test("the server's voter list replaces an outdated configuration", () => {
   const rows = [...member(POD, 'leader'), row(`${POD}:2888`, `${PEER}:1`)];
   const grown = scanOnce(rows, {}, withVoters(POD, ...PEERS, '10.0.0.4', '10.0.0.5'));
   assert.equal(grown.ready, false);
-  assert.deepEqual(grown.quorum, {
+  const { causes: _, ...quorum } = grown.quorum;
+  assert.deepEqual(quorum, {
     evidence: 'server',
     size: 5,
     majority: 3,

@@ -27,7 +27,7 @@ function createWeightedEnsemble(...weights: readonly [number, number, number]): 
 test('a leader that holds the majority of the weight needs no follower', () => {
   const report = scanOnce(ALONE, { ensemble: createWeightedEnsemble(3, 1, 1) });
   assert.deepEqual([report.role, report.inQuorum, report.ready], ['leader', true, true]);
-  const { weights, ...quorum } = report.quorum;
+  const { weights, causes: _, ...quorum } = report.quorum;
   assert.deepEqual(quorum, {
     size: 3,
     majority: null,
