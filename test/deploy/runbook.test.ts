@@ -59,7 +59,7 @@ test('every command of the runbook can be pasted once the variables at the top a
   assert.deepEqual(known, ['kube', 'server', 'probe']);
   for (const step of steps) {
     // A block may assign further variables, or refuse to run without them.
-    const own = step.match(/[A-Z_]+(?==\$\(|:\?\})/g) ?? [];
+    const own: readonly string[] = step.match(/[A-Z_]+(?==\$\(|:\?\})/g) ?? [];
     for (const line of step.trimEnd().split('\n')) {
       assert.match(
         line.trim(),
