@@ -3,7 +3,6 @@ import { join } from 'node:path';
 import { renderCriticalAlerts, renderPageRoute } from './alerts-markdown.ts';
 import { renderFindings } from './findings-markdown.ts';
 import { renderListingFormats } from './listings-markdown.ts';
-import { renderLogCodes } from './log-codes-markdown.ts';
 import { renderMetrics } from './metrics-markdown.ts';
 import { renderCommands, renderOptions } from './options-markdown.ts';
 import { renderLoginAdvice } from './remedies-markdown.ts';
@@ -29,7 +28,6 @@ export const GENERATED_BLOCKS: readonly GeneratedBlock[] = [
   { page: 'README.md', name: 'monitoring-container', text: renderMonitoringContainer() },
   { page: 'README.md', name: 'statefulset', text: renderStatefulSetFields() },
   { page: 'deploy/README.md', name: 'page-route', text: renderPageRoute() },
-  { page: 'deploy/LOG-CODES.md', name: 'log-codes', text: renderLogCodes() },
   { page: 'deploy/PROFILES.md', name: 'systems', text: renderSystems() },
   { page: 'deploy/PROFILES.md', name: 'distributions', text: renderDistributions() },
   { page: 'deploy/RECIPES.md', name: 'operators', text: renderOperators() },
