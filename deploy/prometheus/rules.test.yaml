@@ -823,7 +823,11 @@ tests:
       - eval_time: 1m
         alertname: QuorumLost
         exp_alerts:
-          - exp_labels: {ensemble: zk, namespace: data, reason: no-majority, severity: critical}
+          - exp_labels:
+              ensemble: zk
+              namespace: data
+              reason: no-majority
+              severity: critical
             exp_annotations:
               summary: "data/zk has no quorum."
               description: The server is not running on zk-0 and zk-1. The members of data/zk have been unable to form a majority for a minute, or they keep losing it. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe diagnose statefulset/zk -n data" first, and "quorum-probe explain no-majority" for the remedy.
@@ -831,7 +835,11 @@ tests:
       - eval_time: 3m
         alertname: QuorumLost
         exp_alerts:
-          - exp_labels: {ensemble: zk, namespace: data, reason: no-majority, severity: critical}
+          - exp_labels:
+              ensemble: zk
+              namespace: data
+              reason: no-majority
+              severity: critical
             exp_annotations:
               summary: "data/zk has no quorum."
               description: Other members have no working connection to zk-0, zk-1 and zk-2. The members of data/zk have been unable to form a majority for a minute, or they keep losing it. If QuorumTwoLeaders fires too, follow only that alert. Run "quorum-probe diagnose statefulset/zk -n data" first, and "quorum-probe explain no-majority" for the remedy.
@@ -839,7 +847,11 @@ tests:
       - eval_time: 1m
         alertname: QuorumWritesFailing
         exp_alerts:
-          - exp_labels: {ensemble: redis, namespace: data, reason: shard-unavailable, severity: critical}
+          - exp_labels:
+              ensemble: redis
+              namespace: data
+              reason: shard-unavailable
+              severity: critical
             exp_annotations:
               summary: "Writes to data/redis are failing: shard-unavailable."
               description: A long-running script blocks redis-2. Writes to data/redis, or to a part of its data, have failed for a minute or keep failing. The reason is shard-unavailable. Run "quorum-probe diagnose statefulset/redis -n data" first, and "quorum-probe explain shard-unavailable" for the remedy.
@@ -847,7 +859,11 @@ tests:
       - eval_time: 3m
         alertname: QuorumWritesFailing
         exp_alerts:
-          - exp_labels: {ensemble: redis, namespace: data, reason: shard-unavailable, severity: critical}
+          - exp_labels:
+              ensemble: redis
+              namespace: data
+              reason: shard-unavailable
+              severity: critical
             exp_annotations:
               summary: "Writes to data/redis are failing: shard-unavailable."
               description: A shard has no serving primary. Writes to data/redis, or to a part of its data, have failed for a minute or keep failing. The reason is shard-unavailable. Run "quorum-probe diagnose statefulset/redis -n data" first, and "quorum-probe explain shard-unavailable" for the remedy.

@@ -125,7 +125,10 @@ const RENAMED_WORDS = ['mesh', 'mesh-both-ways'];
 
 test('the exported profiles of every release open without losing a value', () => {
   const lost = listDistinct(/^profiles\//).flatMap(({ release, path, text }) => {
-    const kept = new Set([...listScalars(readProfileFile(path, text)), ...RENAMED_WORDS]);
+    const profile = readProfileFile(path, text);
+    const kept = new Set([...listScalars(profile), ...RENAMED_WORDS]);
+    // `ownWord: srvr` becomes the status query that sends this command.
+    if (profile.status?.protocol === 'zookeeper') kept.add('srvr');
     return listScalars(parse(text)).flatMap((value) =>
       kept.has(value) ? [] : `${path} of ${release}: ${value}`,
     );
