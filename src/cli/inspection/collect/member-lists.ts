@@ -182,7 +182,7 @@ function matchEntriesToPods(
   for (const [index, name] of [...unlisted].entries()) assign(aliases?.[index], name);
   // Recognize missing pods by their host names. For example, if `db-0.db` is an existing pod, the
   // unmatched host `db-3.db` is a missing pod of the same StatefulSet.
-  const patterns = new Set([...names.keys()].flatMap(({ hosts }) => hosts.map(removeOrdinal)));
+  const patterns = new Set([...names.keys()].flatMap(({ hosts }) => hosts.flatMap(listPatterns)));
   for (const entry of unmatched.filter((other) => !names.has(other))) {
     const label = getFirstDnsLabel(
       entry.hosts.find((host) => patterns.has(removeOrdinal(host))) ?? '',
@@ -195,4 +195,10 @@ function matchEntriesToPods(
 
 function removeOrdinal(host: string): string {
   return host.replace(/^([^.]+)-\d+(?=\.|$)/, '$1-');
+}
+
+/** The pod's search domains let `db-3.db` stand for `db-3.db.NAMESPACE`, so each shorter name with the Service matches too. */
+function listPatterns(host: string): string[] {
+  const labels = removeOrdinal(host).split('.');
+  return labels.map((_, index) => labels.slice(0, Math.max(2, index + 1)).join('.'));
 }

@@ -59,3 +59,21 @@ test("if the voter's new pod exits, its setting comes before the member that wai
   ).diagnosis;
   assert.deepEqual([causes[0]?.code, causes[1]?.code], [code, 'member-data-lost']);
 });
+
+for (const [voter, others, isFound] of [
+  ['db-3.db-headless', 'db-headless.data', true],
+  ['db-3.db-headless.elsewhere', 'db-headless.data', false],
+  ['db-3.db-headless.elsewhere', 'db-headless', false],
+] as const) {
+  test(`beside members in ${others}, ${voter} is ${isFound ? 'a' : 'no'} missing pod`, async (t) => {
+    const rename = (name: string): string =>
+      name.startsWith('db-3.') ? voter : name.replace('db-headless', others);
+    const { causes } = await diagnoseSaved(t, 'etcd-unstarted-voter-outage', (pod) => {
+      const { report } = pod;
+      if (report === null) return pod;
+      const entries = report.peers.entries.map((peer) => ({ ...peer, name: rename(peer.name) }));
+      return { ...pod, report: { ...report, peers: { ...report.peers, entries } } };
+    });
+    assert.equal(causes[0]?.code === 'voter-never-started', isFound);
+  });
+}
