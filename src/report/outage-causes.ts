@@ -9,6 +9,7 @@ import type { Evaluation } from '../quorum/evaluation.ts';
 import { getFreshServerStatus } from '../quorum/local/server-faults.ts';
 import type { Outages } from '../quorum/outages.ts';
 import { listAbsentPods } from './findings/absent-pods.ts';
+import { explainLoneServer } from './findings/lone-server.ts';
 import { explainDnsOutage } from './findings/member-dns.ts';
 
 type Causes = NonNullable<Report['quorum']['causes']>;
@@ -54,6 +55,7 @@ function listOwnCauses(
     getFreshServerStatus(evaluation.observation)?.status.reason === BLOCKED_BY_SCRIPT;
   const causes: (MemberCause | null | undefined)[] = [
     isBlocked ? 'script-running' : fault && CAUSE_BY_FAULT[fault],
+    explainLoneServer(evaluation) && 'server-alone',
     explainDnsOutage(evaluation) && 'dns-down',
     inQuorumByLinks.kind === 'out' ? 'too-few-peers' : null,
     ...findings.map(({ code }) => CAUSE_BY_FINDING[code]),
@@ -62,19 +64,25 @@ function listOwnCauses(
 }
 
 function listPeerCauses(evaluation: Evaluation): Causes {
+  const { quorumStatus, peers, votes, size } = evaluation;
   // A stopped server has no connections, which says nothing about its peers.
-  if (evaluation.quorumStatus.role === 'absent') return [];
-  const disconnected = evaluation.peers.filter(
-    ({ status }) => status === 'missing' || status === 'connecting' || status === 'stalled',
+  if (quorumStatus.role === 'absent') return [];
+  const isIn = quorumStatus.inQuorum.kind === 'in';
+  // The status of a peer without an address is unknown, but the count of the votes shows that one is missing.
+  const lacksVotes = votes !== null && size !== null && votes < size;
+  const disconnected = peers.filter(({ status, addresses }) =>
+    status === 'unknown'
+      ? isIn && lacksVotes && addresses.length === 0
+      : status === 'missing' || status === 'connecting' || status === 'stalled',
   );
   // A follower needs no connection to another follower, but it still sees that name disappear.
   const isLinked = (name: string): boolean =>
-    evaluation.peers.some((peer) => peer.name === name && peer.status === 'linked');
+    peers.some((peer) => peer.name === name && peer.status === 'linked');
   const absent = listAbsentPods(evaluation).filter(({ name }) => !isLinked(name));
   return (
     [
       ['pods-absent', absent],
-      ['peers-disconnected', disconnected],
+      [isIn ? 'peers-out' : 'peers-disconnected', disconnected],
     ] as const
   ).flatMap(([code, members]) =>
     members.length === 0 ? [] : { code, peers: members.map(({ name }) => name) },

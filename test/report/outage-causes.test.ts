@@ -65,6 +65,18 @@ for (const [state, profile, pods, expected] of [
       'Other members have no working connection to 10.0.0.3',
     ],
   ],
+  [
+    'one missing member',
+    etcd,
+    [serve(), serve(), null],
+    ['The members of the quorum have no working connection to 10.0.0.3'],
+  ],
+  [
+    'a server that has lost its member list',
+    redisCluster,
+    [serve(), serve(), { status: createServerStatus('not-serving', { isAlone: true }) }],
+    ['The server knows no other member on 10.0.0.3'],
+  ],
   ['a script', redisCluster, [serve(), serve(), SCRIPT], ['A long-running script blocks 10.0.0.3']],
   [
     'a server that loads its data',

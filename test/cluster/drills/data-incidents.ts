@@ -185,7 +185,7 @@ async function registerFourthVoter({ shell }: LoadedDeployment): Promise<void> {
 const VOTER_NEVER_STARTED: Incident = {
   title: 'a fourth voter is registered and never starts',
   alert: 'QuorumMarginZero',
-  sentence: /DNS shows no pod for db-3/,
+  sentence: /The members of the quorum have no working connection to db-3/,
   headline: /db-3 is a voter, but it has no pod/,
   cause: 'voter-never-started',
   actions: ['remove-unstarted-voter'],
@@ -284,8 +284,7 @@ function defineLostShard(
 ): Pick<Incident, 'alert' | 'sentence' | 'headline' | 'cause' | 'inject'> {
   return {
     alert: 'QuorumWritesFailing',
-    sentence:
-      /Other members have no working connection to db-\d and db-\d|A shard has no serving primary/,
+    sentence: /The server knows no other member on db-\d and db-\d/,
     headline: /Writes are failing \(shard-unavailable\)/,
     cause: 'server-rejects-work',
     async inject(deployment) {

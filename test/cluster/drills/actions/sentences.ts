@@ -36,6 +36,7 @@ export const PASSIVE_SENTENCES: readonly string[] = [
   'The server reads its settings only at startup.',
   'The next steps bring back {names}.',
   'Continue only after the backup.',
+  'No primary runs for {names}, so a replica must take over before its primary returns without data.',
   'At present, {names} does not work.',
   'At present, {names} do not work.',
   'Run diagnose again before you do the same for {names}.',
