@@ -1,6 +1,7 @@
 // Incidents in which members lose their data, so that the repair empties them or accepts a loss.
 import assert from 'node:assert/strict';
 import { TARGET } from '../acceptance/deployment.ts';
+import { waitForReports } from '../harness/ensemble.ts';
 import { startFaultInjector } from '../harness/fault-injector.ts';
 import { deletePods } from '../harness/pod-deletion.ts';
 import { connectToOthers } from './actions/etcd.ts';
@@ -177,9 +178,13 @@ const TWO_DELETED_CLAIMS = defineLostClaims({
   actions: ['back-up-kept-members', 'move-data-directory', 'register-member'],
 });
 
-async function registerFourthVoter({ shell }: LoadedDeployment): Promise<void> {
-  const etcdctl = await connectToOthers(shell, SURVIVOR);
+/** Without a quorum, no login to etcd succeeds, so only the sidecars still know the voter. */
+async function registerFourthVoter(deployment: LoadedDeployment): Promise<void> {
+  const etcdctl = await connectToOthers(deployment.shell, SURVIVOR);
   await etcdctl('member add db-3 --peer-urls http://db-3.db-headless:2380');
+  await waitForReports(deployment, 'every sidecar knows four voters', 120_000, ({ quorum }) =>
+    assert.equal(quorum.size, 4),
+  );
 }
 
 const VOTER_NEVER_STARTED: Incident = {
