@@ -81,9 +81,13 @@ async function injectSidecar(manifest: string, flags: string, namespace: string)
 }
 
 async function waitForHealth(deployment: Deployment): Promise<void> {
-  await waitForReports(deployment, 'every sidecar is healthy', 240_000, ({ verdict, findings }) =>
-    assert.equal(verdict, 'healthy', JSON.stringify(findings)),
-  );
+  // After a repair has added a voter, the sidecars rightly warn that their configuration lacks it.
+  const isResized = deployment.setup.replicas !== deployment.pods.length;
+  await waitForReports(deployment, 'every sidecar is healthy', 240_000, ({ verdict, findings }) => {
+    const codes = findings.filter(({ severity }) => severity !== 'info').map(({ code }) => code);
+    const isOutdated = isResized && codes.join() === 'configured-voters-differ';
+    assert.equal(verdict, isOutdated ? 'degraded' : 'healthy', JSON.stringify(findings));
+  });
   await completeStep(deployment, 'assertSynced');
 }
 
