@@ -22,7 +22,7 @@ import {
 
 const TIMEOUT_MS = 420_000;
 const pods = listPodNames(3);
-const SIDECARS = "['containers','initContainers'][?(@.name==\"quorum-probe\")]";
+const SIDECAR_IMAGE = '.spec.containers[?(@.name=="quorum-probe")].image';
 
 async function waitForImages(
   fixture: Fixture,
@@ -34,10 +34,7 @@ async function waitForImages(
     withinMs: TIMEOUT_MS,
     pollMs: 3_000,
     async check() {
-      const images = await user.run(
-        `for pod in ${pods.join(' ')}; do kubectl get pod $pod -o jsonpath='{.spec${SIDECARS}.image} '; done`,
-      );
-      assert.deepEqual(images.trim().split(' '), expected);
+      assert.deepEqual((await listPodFields(user, SIDECAR_IMAGE)).split(' '), expected);
       return true;
     },
   });
