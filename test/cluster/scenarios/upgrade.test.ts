@@ -94,6 +94,9 @@ function upgradeMonitoring(fixture: Fixture, user: GuideReader): Promise<string>
     await applyPasted(user, 'monitoring', IMAGES.previous);
     await startWriting(fixture, user);
     await upgradeChart();
+    const [, seconds] =
+      /add `minReadySeconds: (\d+)`/.exec(readSection('CHANGELOG.md', 'Upgrading')) ?? [];
+    await user.run(`kubectl patch ${TARGET} -p '{"spec":{"minReadySeconds":${seconds}}}'`);
     await applyPasted(user, 'monitoring', IMAGES.probe, 2);
     await waitForImages(fixture, user, MIXED);
     await applyPasted(user, 'monitoring', IMAGES.probe);
