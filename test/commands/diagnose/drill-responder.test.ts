@@ -157,6 +157,11 @@ for (const [name, expected] of Object.entries({
   ],
   'redis-scaled-to-one': ['check-claims', 'commands'],
   'redis-endless-script': ['kill-script', 'check-append-only', 'shut-down-without-saving'],
+  'redis-replica-old-master': [
+    'replicate-same-master',
+    'compare-addresses',
+    'restart-server-with-old-address',
+  ],
   'sasl-secret-corrected': ['correct-jaas-file', 'commands'],
   'heap-two-leaders': ['raise-heap', 'commands'],
   'heap-template-restored': ['accept-own-template', 'commands'],

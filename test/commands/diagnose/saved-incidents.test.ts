@@ -66,6 +66,7 @@ const INCIDENTS = [
   { name: 'prefers-ipv6', code: 'listener-address-mismatch', summary: /peers do not dial/ },
   // Release 0.10.0 saved this one, and printed no repair.
   { name: 'redis-endless-script', code: 'blocked-by-script', summary: /script blocks db-1/ },
+  { name: 'redis-replica-old-master', code: 'stale-peer-address', summary: /no member has/ },
 ];
 
 async function diagnoseSavedIncident(t: TestContext, name: string, edit = (_folder: string) => {}) {

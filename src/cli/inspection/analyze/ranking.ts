@@ -57,9 +57,21 @@ function getRank({ cause, layer }: Candidate, context: AnalysisContext): number 
   if (risksData(cause, context)) return 0;
   const isFault =
     hasRole(code, 'cause') || (hasRole(code, 'last-step') && certainty === 'confirmed');
-  const isObserved = layer === 'origin' || (isFault && severity === 'critical');
+  const isObserved =
+    layer === 'origin' || (isFault && (severity === 'critical' || explainsFailure(cause, context)));
   if (isObserved && !isOnlyLogged(cause, context)) return 1;
   return severity === 'critical' ? 2 : 3;
+}
+
+/** A report lists a warning before a failing state, which has no remedy of its own, only if that warning explains it. */
+function explainsFailure(cause: DiagnosedProblem, { members }: AnalysisContext): boolean {
+  return members
+    .flatMap(({ report, sidecarFindings = [] }) => [report?.findings ?? [], sidecarFindings])
+    .some((findings) => {
+      const index = findings.findIndex(({ code }) => code === cause.code);
+      const failure = findings.findIndex(({ severity }) => severity === 'critical');
+      return index >= 0 && index < failure && hasRole(findings[failure]?.code ?? '', 'state');
+    });
 }
 
 /** Returns true for a known error that a server has logged about itself, and from which it has not recovered. */
