@@ -54,9 +54,10 @@ export const OUTAGE_SENTENCES: Readonly<Record<MemberCause | OutageReason, Cause
   'mesh-fault': { text: 'The service mesh blocks the peer traffic of' },
   'wrong-listener': { text: 'The server listens on an address that its peers cannot reach on' },
   'dns-down': { text: 'DNS lookups fail on' },
+  // A server that cannot complete a handshake also keeps its connections to replaced pods.
+  'handshake-fails': { text: 'The handshake with the peers fails on' },
   'old-addresses': { text: 'The server dials former addresses of its peers on' },
   'descriptors-exhausted': { text: 'The server has run out of file descriptors on' },
-  'handshake-fails': { text: 'The handshake with the peers fails on' },
   syncing: { text: 'The server is still copying the data of its leader on' },
   'peers-out': { text: 'The members of the quorum have no working connection to' },
   'no-primary': { text: 'No data server works as the primary', namesNoMember: true },
