@@ -15,6 +15,7 @@ export const MEMBER_CAUSES = [
   'handshake-fails',
   'syncing',
   'peers-out',
+  'server-restarted',
   'peers-disconnected',
   'too-few-peers',
   'not-serving',
@@ -63,6 +64,7 @@ export const OUTAGE_SENTENCES: Readonly<Record<MemberCause | OutageReason, Cause
   'no-primary': { text: 'No data server works as the primary', namesNoMember: true },
   'shard-unavailable': { text: 'A shard has no serving primary', namesNoMember: true },
   'data-unavailable': { text: 'Some data has no working copy', namesNoMember: true },
+  'server-restarted': { text: 'The server has just restarted on' },
   // A member without a quorum also names the peers that work.
   'peers-disconnected': { text: 'Other members have no working connection to' },
   'too-few-peers': { text: 'Too few members form a quorum with' },

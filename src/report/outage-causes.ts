@@ -5,6 +5,7 @@ import { BLOCKED_BY_SCRIPT } from '../model/server-status.ts';
 import type { ServerFault } from '../model/vocabulary.ts';
 import type { FindingCode } from '../problems/findings.ts';
 import type { MemberCause } from '../problems/outage-causes.ts';
+import { hasConditionLasted } from '../quorum/conditions.ts';
 import type { Evaluation } from '../quorum/evaluation.ts';
 import { getFreshServerStatus } from '../quorum/local/server-faults.ts';
 import type { Outages } from '../quorum/outages.ts';
@@ -34,6 +35,9 @@ const CAUSE_BY_FINDING: Readonly<Partial<Record<FindingCode, MemberCause>>> = {
   'handshake-fails': 'handshake-fails',
 };
 
+/** A sidecar needs this long to report an outage, so a younger server has restarted during it. */
+const RECENT_START_MS = 60_000;
+
 export function listOutageCauses(
   evaluation: Evaluation,
   findings: readonly Finding[],
@@ -53,10 +57,15 @@ function listOwnCauses(
   if (inQuorum.kind === 'in') return outages.reported.includes('quorum') ? ['keeps-leaving'] : [];
   const isBlocked =
     getFreshServerStatus(evaluation.observation)?.status.reason === BLOCKED_BY_SCRIPT;
+  const hasRestarted =
+    outages.reported.length > 0 &&
+    fault !== 'not-running' &&
+    !hasConditionLasted(evaluation.history, 'server-running', RECENT_START_MS);
   const causes: (MemberCause | null | undefined)[] = [
     isBlocked ? 'script-running' : fault && CAUSE_BY_FAULT[fault],
     explainLoneServer(evaluation) && 'server-alone',
     explainDnsOutage(evaluation) && 'dns-down',
+    hasRestarted ? 'server-restarted' : null,
     inQuorumByLinks.kind === 'out' ? 'too-few-peers' : null,
     ...findings.map(({ code }) => CAUSE_BY_FINDING[code]),
   ];

@@ -99,6 +99,19 @@ for (const [state, profile, pods, expected] of [
   });
 }
 
+test('a server in a crash loop is named after each start, until it has run for a minute', async (t) => {
+  const ensemble = startEnsemble(etcd);
+  const alone = [serve(), null, null];
+  for (let round = 0; round < 4; round += 1) {
+    ensemble.run(20, [serve(), serve(), serve()]);
+    ensemble.run(40, [STOPPED, STOPPED, STOPPED]);
+  }
+  assert.deepEqual(await listTopCauses(t, ensemble.run(10, alone)), [
+    'The server has just restarted on 10.0.0.1',
+  ]);
+  assert.match((await listTopCauses(t, ensemble.run(70, alone))).join(), /^Other members/);
+});
+
 test('a cause names a peer without its domain, and no peer that the sidecar does not watch', async (t) => {
   const { quorum } = createLeaderReport();
   const causes = [{ code: 'pods-absent' as const, peers: ['zk-1.zk.data.svc', 'stranger'] }];

@@ -40,7 +40,8 @@ const HEAP_TOO_SMALL: Incident = {
   pageWithinMs: CRASH_LOOP_PAGE_MS,
   alert: 'QuorumLost',
   // The page can come at any moment of the crash loop.
-  sentence: /The server (?:is not running|does not respond|keeps leaving the quorum) on db-\d[^.]*/,
+  sentence:
+    /The server (?:is not running|has just restarted|does not respond|keeps leaving the quorum) on db-\d[^.]*/,
   headline: /the JVM ran out of memory/,
   cause: 'heap-exhausted',
   actions: ['raise-heap'],
