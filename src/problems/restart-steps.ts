@@ -125,7 +125,8 @@ function describeKeptPods(pods: readonly PodState[], { quorum }: ClusterState): 
     : `Then delete ${joinNames(pods)}${pods.length > 1 ? ', one pod at a time' : ''}. Because such a pod may still vote, do so only while all other members are in the quorum.`;
 }
 
-const RESUME_UPDATES = 'When diagnose reports a healthy ensemble, restore the update strategy.';
+const RESUME_UPDATES =
+  'When diagnose reports a healthy ensemble, replace the outdated pods with quorum-probe rollout, and then restore the update strategy.';
 
 /** Puts OnDelete before a change that a rolling update would carry to running members, and its reversal last. */
 export function guardTemplateChange(steps: Steps, state: RepairState): Steps {

@@ -32,7 +32,8 @@ export function createResponder(shell: Shell, page: string, observer: Observer):
 
   async function runCommand(line: string): Promise<void> {
     console.log(`$ ${line}`);
-    await shell.run(line);
+    // The responder confirms the plan of a rollout.
+    await shell.run(line.startsWith('quorum-probe rollout ') ? `echo y | ${line}` : line);
   }
 
   async function followStep(

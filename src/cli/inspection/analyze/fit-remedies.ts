@@ -35,7 +35,7 @@ export function assessClusterState(
     ...assessCopies(context),
     pods,
     namespace,
-    rollingUpdate: set && describeRollingUpdate(set, strategyPatch),
+    rollingUpdate: set && describeRollingUpdate(set, namespace, strategyPatch),
     template:
       target && mayEdit && container !== undefined
         ? { target, container: quoteShellArgument(container) }
@@ -44,12 +44,14 @@ export function assessClusterState(
 }
 
 function describeRollingUpdate(
-  { pauseCommand, resumeCommand, owner }: NonNullable<ChangeHistory['set']>,
+  { name, pauseCommand, resumeCommand: patch, owner }: NonNullable<ChangeHistory['set']>,
+  namespace: string | null,
   partitionCommand: string | undefined,
 ): RollingUpdate | null {
-  return pauseCommand === null || resumeCommand === undefined
-    ? null
-    : { pauseCommand, resumeCommand, partitionCommand, hasOwner: owner !== null };
+  if (pauseCommand === null || patch === undefined) return null;
+  // The patch alone would let Kubernetes replace the outdated pods without a check.
+  const resumeCommand = `quorum-probe rollout ${formatStatefulSetTarget({ name, namespace })} --pod-login && ${patch}`;
+  return { pauseCommand, resumeCommand, partitionCommand, hasOwner: owner !== null };
 }
 
 /** Returns the cause with the steps that are possible and safe in the ensemble's present state. */
