@@ -10,7 +10,7 @@ async function readPrintedCommands(t: TestContext, name: string): Promise<string
   let step = '';
   return text.split('\n').flatMap((line) => {
     step = /^ {2}(?:do)? +(\d+)\. /.exec(line)?.[1] ?? step;
-    const command = /^ {15}kubectl (.*)/.exec(line)?.[1]?.replace(/ -n \S+/, '');
+    const command = /^ {15}(?:kubectl|quorum-probe) (.*)/.exec(line)?.[1]?.replace(/ -n \S+/g, '');
     return command === undefined
       ? []
       : `${step}: ${command.replace(/ --type.*"type":"(\w+)".*/, ' $1')}`;
@@ -23,7 +23,7 @@ for (const name of ['etcd-two-volumes', 'etcd-template-edited']) {
       '3: patch statefulset/db OnDelete',
       '4: set env statefulset/db -c etcd ETCD_INITIAL_CLUSTER_STATE=existing',
       '6: delete pod db-0',
-      '8: patch statefulset/db RollingUpdate',
+      '8: rollout statefulset/db --pod-login && kubectl patch statefulset/db RollingUpdate',
     ]);
     const { steps } = (await diagnoseSaved(t, name)).causes[0] ?? assert.fail();
     assert.deepEqual([steps[0]?.action, steps[0]?.pods], ['back-up', ['db-2']]);
