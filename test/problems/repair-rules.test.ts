@@ -256,8 +256,11 @@ const PRESUPPOSES_QUORUM =
   /(?:check|until|if) (?:that )?(?:the|they)\b[^.]* have a quorum(?! without it, or)|The other members have a quorum\.|can tolerate a failure|quorum-probe rollout|member (?:remove|add)\b|alarm disarm|FAILOVER FORCE/i;
 
 test('without a quorum, no step presupposes one', () => {
+  // The step that resumes the updates says itself to wait for a healthy ensemble.
+  const isDeferred = ({ action, text }: Step): boolean =>
+    action === 'resume-updates' && text.startsWith('When diagnose reports a healthy ensemble,');
   const entries = REMEDY_CATALOGUE.filter((entry) =>
-    PRESUPPOSES_QUORUM.test(joinSentences(select(entry, LOST))),
+    PRESUPPOSES_QUORUM.test(joinSentences(select(entry, LOST).filter((step) => !isDeferred(step)))),
   );
   // This remedy is about the quorum of another ensemble.
   assert.deepEqual(
