@@ -4,7 +4,7 @@
  */
 
 /** A continuous failure is an outage after this time. A leader election behind a service mesh can take as long. */
-const UNBROKEN_MS = 60_000;
+export const UNBROKEN_MS = 60_000;
 /** An ensemble that keeps losing its quorum is down, although no single failure lasts long enough. */
 const REPEATED = { windowMs: 300_000, minFailures: 3, minTotalMs: 100_000 };
 /** Several interruptions are an outage if they fill more than half of this window. */

@@ -8,6 +8,7 @@ import type { MemberCause } from '../problems/outage-causes.ts';
 import { hasConditionLasted } from '../quorum/conditions.ts';
 import type { Evaluation } from '../quorum/evaluation.ts';
 import { getFreshServerStatus } from '../quorum/local/server-faults.ts';
+import { UNBROKEN_MS } from '../quorum/outage-timer.ts';
 import type { Outages } from '../quorum/outages.ts';
 import { listAbsentPods } from './findings/absent-pods.ts';
 import { explainLoneServer } from './findings/lone-server.ts';
@@ -35,9 +36,6 @@ const CAUSE_BY_FINDING: Readonly<Partial<Record<FindingCode, MemberCause>>> = {
   'handshake-fails': 'handshake-fails',
 };
 
-/** A sidecar needs this long to report an outage, so a younger server has restarted during it. */
-const RECENT_START_MS = 60_000;
-
 export function listOutageCauses(
   evaluation: Evaluation,
   findings: readonly Finding[],
@@ -57,10 +55,11 @@ function listOwnCauses(
   if (inQuorum.kind === 'in') return outages.reported.includes('quorum') ? ['keeps-leaving'] : [];
   const isBlocked =
     getFreshServerStatus(evaluation.observation)?.status.reason === BLOCKED_BY_SCRIPT;
+  // An outage is reported only after `UNBROKEN_MS`. A server that has run for less time has therefore restarted during it.
   const hasRestarted =
     outages.reported.length > 0 &&
     fault !== 'not-running' &&
-    !hasConditionLasted(evaluation.history, 'server-running', RECENT_START_MS);
+    !hasConditionLasted(evaluation.history, 'server-running', UNBROKEN_MS);
   const causes: (MemberCause | null | undefined)[] = [
     isBlocked ? 'script-running' : fault && CAUSE_BY_FAULT[fault],
     explainLoneServer(evaluation) && 'server-alone',
@@ -77,17 +76,17 @@ function listPeerCauses(evaluation: Evaluation): Causes {
   // A stopped server has no connections, which says nothing about its peers.
   if (quorumStatus.role === 'absent') return [];
   const isIn = quorumStatus.inQuorum.kind === 'in';
-  // The status of a peer without an address is unknown, but the count of the votes shows that one is missing.
+  // A peer whose name has never resolved has the status `unknown`, because no connection can be matched to it.
+  // If the quorum also has fewer votes than voters, such a peer counts as disconnected.
   const lacksVotes = votes !== null && size !== null && votes < size;
   const disconnected = peers.filter(({ status, addresses }) =>
     status === 'unknown'
       ? isIn && lacksVotes && addresses.length === 0
       : status === 'missing' || status === 'connecting' || status === 'stalled',
   );
-  // A follower needs no connection to another follower, but it still sees that name disappear.
-  const isLinked = (name: string): boolean =>
-    peers.some((peer) => peer.name === name && peer.status === 'linked');
-  const absent = listAbsentPods(evaluation).filter(({ name }) => !isLinked(name));
+  // DNS decides which pods are absent, because a follower has no connection to the other followers in any case.
+  const linked = new Set(peers.filter(({ status }) => status === 'linked').map(({ name }) => name));
+  const absent = listAbsentPods(evaluation).filter(({ name }) => !linked.has(name));
   return (
     [
       ['pods-absent', absent],

@@ -16,11 +16,11 @@ function toSample(code: keyof typeof OUTAGE_SENTENCES, name: string, reason = ''
 
 function listSamples({ report: { member, quorum }, watched }: MetricsInput): Sample[] {
   const reason = quorum.writesBlockedBy ?? quorum.writesFailing;
-  const samples = (quorum.causes ?? []).flatMap(({ code, peers }) =>
-    (peers?.filter((peer) => watched.peers.includes(peer)) ?? [member.name]).map((name) =>
-      toSample(code, name),
-    ),
-  );
+  const samples = (quorum.causes ?? []).flatMap(({ code, peers }) => {
+    if (peers === undefined) return toSample(code, member.name);
+    const watchedPeers = new Set(watched.peers);
+    return peers.filter((peer) => watchedPeers.has(peer)).map((peer) => toSample(code, peer));
+  });
   return reason === undefined ? samples : [toSample(reason, member.name, reason), ...samples];
 }
 

@@ -35,7 +35,7 @@ export function assessClusterState(
     ...assessCopies(context),
     pods,
     namespace,
-    rollingUpdate: set && describeRollingUpdate(set, namespace, strategyPatch),
+    rollingUpdate: set && target ? describeRollingUpdate(set, target, strategyPatch) : null,
     template:
       target && mayEdit && container !== undefined
         ? { target, container: quoteShellArgument(container) }
@@ -44,13 +44,13 @@ export function assessClusterState(
 }
 
 function describeRollingUpdate(
-  { name, pauseCommand, resumeCommand: patch, owner }: NonNullable<ChangeHistory['set']>,
-  namespace: string | null,
+  { pauseCommand, resumeCommand: patch, owner }: NonNullable<ChangeHistory['set']>,
+  target: string,
   partitionCommand: string | undefined,
 ): RollingUpdate | null {
   if (pauseCommand === null || patch === undefined) return null;
-  // The patch alone would let Kubernetes replace the outdated pods without a check.
-  const resumeCommand = `quorum-probe rollout ${formatStatefulSetTarget({ name, namespace })} --pod-login && ${patch}`;
+  // Once RollingUpdate is restored, Kubernetes replaces the outdated pods without a quorum check, so `rollout` does that first.
+  const resumeCommand = `quorum-probe rollout ${target} --pod-login && ${patch}`;
   return { pauseCommand, resumeCommand, partitionCommand, hasOwner: owner !== null };
 }
 
