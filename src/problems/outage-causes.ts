@@ -55,17 +55,18 @@ export const OUTAGE_SENTENCES: Readonly<Record<MemberCause | OutageReason, Cause
   'mesh-fault': { text: 'The service mesh blocks the peer traffic of' },
   'wrong-listener': { text: 'The server listens on an address that its peers cannot reach on' },
   'dns-down': { text: 'DNS lookups fail on' },
-  // A server that cannot complete a handshake also keeps its connections to replaced pods.
+  // This precedes `old-addresses`, which can remain after the rollout that has introduced a wrong password.
   'handshake-fails': { text: 'The handshake with the peers fails on' },
   'old-addresses': { text: 'The server dials former addresses of its peers on' },
   'descriptors-exhausted': { text: 'The server has run out of file descriptors on' },
   syncing: { text: 'The server is still copying the data of its leader on' },
+  // Only a member that is in a quorum reports this cause. The others report `peers-disconnected`.
   'peers-out': { text: 'The members of the quorum have no working connection to' },
   'no-primary': { text: 'No data server works as the primary', namesNoMember: true },
   'shard-unavailable': { text: 'A shard has no serving primary', namesNoMember: true },
   'data-unavailable': { text: 'Some data has no working copy', namesNoMember: true },
   'server-restarted': { text: 'The server has just restarted on' },
-  // A member without a quorum also names the peers that work.
+  // This ranks low, because a member that is cut off reports all its peers as disconnected, even the healthy ones.
   'peers-disconnected': { text: 'Other members have no working connection to' },
   'too-few-peers': { text: 'Too few members form a quorum with' },
   'not-serving': { text: 'The server runs but does not serve on' },

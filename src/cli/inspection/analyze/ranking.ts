@@ -63,7 +63,10 @@ function getRank({ cause, layer }: Candidate, context: AnalysisContext): number 
   return severity === 'critical' ? 2 : 3;
 }
 
-/** A report lists a warning before a failing state, which has no remedy of its own, only if that warning explains it. */
+/**
+ * Returns true if the cause explains why a server does not work, as an old address explains `server-not-serving`.
+ * A member's report sorts its findings by severity, but moves such a cause ahead of the finding that it explains.
+ */
 function explainsFailure(cause: DiagnosedProblem, { members }: AnalysisContext): boolean {
   return members
     .flatMap(({ report, sidecarFindings = [] }) => [report?.findings ?? [], sidecarFindings])

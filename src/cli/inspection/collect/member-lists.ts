@@ -197,7 +197,10 @@ function removeOrdinal(host: string): string {
   return host.replace(/^([^.]+)-\d+(?=\.|$)/, '$1-');
 }
 
-/** The pod's search domains let `db-3.db` stand for `db-3.db.NAMESPACE`, so each shorter name with the Service matches too. */
+/**
+ * Lists the host name without its ordinal, and each shorter form of it down to `POD.SERVICE`. Inside the
+ * namespace, `db-3.db` and `db-3.db.NAMESPACE` resolve to the same pod, and a member list can mix both forms.
+ */
 function listPatterns(host: string): string[] {
   const labels = removeOrdinal(host).split('.');
   return labels.map((_, index) => labels.slice(0, Math.max(2, index + 1)).join('.'));
