@@ -33,7 +33,7 @@ async function startSidecar(t: TestContext, args: readonly string[], env: Enviro
   return { child, log, ...(await log.watching()) };
 }
 
-test('the sidecar loads fewer than 80 files at its start', async (t) => {
+test('the sidecar loads at most 70 files at its start', async (t) => {
   // V8's coverage report lists every script that the process has loaded.
   const folder = join(app, 'coverage');
   const args = ['--members=127.0.0.1', '--ask=peers', '--socket-source=netlink'];
@@ -45,7 +45,7 @@ test('the sidecar loads fewer than 80 files at its start', async (t) => {
       (name) => coverageSchema.parse(JSON.parse(readFileSync(join(folder, name), 'utf8'))).result,
     )
     .filter(({ url }) => url.startsWith('file:'));
-  assert.ok(length > 0 && length < 80, `${length} files`);
+  assert.ok(length > 0 && length <= 70, `${length} files`);
 });
 
 test('the sidecar finds the password worker, the assets of the page and the runbook', async (t) => {
