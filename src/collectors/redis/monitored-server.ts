@@ -1,20 +1,25 @@
 /** Queries the Redis server that shares a pod with a sentinel. */
 import { createServerStatus, type ServerStatus } from '../../model/server-status.ts';
+import { parseCount } from '../../util/pure/numbers.ts';
+import { extractHost } from '../server/hosts.ts';
 import { convertUnexpectedReplyToStatus, type RedisCommandSender } from './adapter.ts';
+import type { MonitoredMaster } from './monitored-masters.ts';
 import { parseReplication } from './replication.ts';
 import { readInfoField } from './resp.ts';
 import { type ErrorCounter, findWriteRefusal, findWriteRisk } from './writes.ts';
 
-/** What a sentinel knows about the replicas of the only master that it monitors. */
+/** What a sentinel knows about the replicas of one master. */
 export interface ReplicaCounts {
   readonly working: number;
-  /** The working replicas whose `replica-priority` is not 0. Null if the user may not list them. */
+  /** The working replicas whose `replica-priority` is not 0. Null if the replicas were not listed. */
   readonly candidates: number | null;
 }
 
+/** `listed` has the replicas of the sentinel's only master, and is null if it monitors several. */
 export async function queryMonitoredServer(
   send: RedisCommandSender,
-  replicas: ReplicaCounts | null,
+  masters: readonly MonitoredMaster[],
+  listed: ReplicaCounts | null,
   hasNewErrors: ErrorCounter,
 ): Promise<ServerStatus> {
   const [info, persistence] = await send([
@@ -25,6 +30,7 @@ export async function queryMonitoredServer(
   if (typeof info !== 'string' || replication === null)
     return convertUnexpectedReplyToStatus('INFO', info);
   const rejection = await findWriteRefusal(send, info, persistence, hasNewErrors);
+  const replicas = listed ?? countKnownReplicas(info, masters);
   if (replication.role === 'primary' || replication.problem !== null || replicas === null)
     return createServerStatus('serving', { replication, ...rejection });
   const { working, candidates } = replicas;
@@ -37,4 +43,16 @@ export async function queryMonitoredServer(
       ...(isLastCandidate && { isLastCandidate }),
     },
   });
+}
+
+/** An announced address need not be the one that the replica dials, so the master with the fewest replicas then counts. */
+function countKnownReplicas(
+  info: string,
+  masters: readonly MonitoredMaster[],
+): ReplicaCounts | null {
+  const port = parseCount(readInfoField(info, 'master_port'));
+  const address = `${extractHost(readInfoField(info, 'master_host'))}:${port}`;
+  const named = masters.filter(({ primary }) => primary.address === address);
+  const counts = (named.length > 0 ? named : masters).map(({ knownReplicas }) => knownReplicas);
+  return counts.length === 0 ? null : { working: Math.min(...counts), candidates: null };
 }

@@ -61,7 +61,7 @@ export function createSentinelAdapter(
       // Redis can be a working master although its sentinel has failed, so it is asked in any case.
       const { masters, replicas, ...group } = known;
       const data = await redis.query({ ...target, ...dataServer }, async (send) => {
-        const server = await queryMonitoredServer(send, replicas, hasNewErrors);
+        const server = await queryMonitoredServer(send, masters ?? [], replicas, hasNewErrors);
         const identity = await identifyMaster(send, server, masters);
         return {
           ...server,

@@ -157,3 +157,23 @@ test('a sentinel at maxclients refuses connections as one of several members', a
   const refusal = await adapter.testNewConnection?.(target, await adapter.query(target));
   assert.equal(refusal?.code, 'member-refuses-connections');
 });
+
+for (const [situation, host, isRisk] of [
+  ['is the only replica of its master', '192.0.2.1', true],
+  ['has another replica beside it', '192.0.2.9', false],
+  ['dials an address that no master announces', 'redis.example', true],
+] as const) {
+  test(`among several masters, a replica that ${situation} is ${isRisk ? '' : 'not '}needed for min-replicas-to-write`, async (t) => {
+    const port = await serveSentinel(t, [
+      {},
+      { name: 'other', ip: '192.0.2.9', 'num-slaves': '2' },
+    ]);
+    const info = `role:slave\r\nmaster_host:${host}\r\nmaster_port:6379\r\nmaster_link_status:up\r\nmin_slaves_good_slaves:0\r\n`;
+    const dataServer = { host: '127.0.0.1', port: await serveRedis(t, () => info) };
+    const adapter = createSentinelAdapter();
+    t.after(() => adapter.close?.());
+    const { replication } = (await adapter.query({ ...TARGET, port, dataServer })).status;
+    assert.equal(replication?.role, 'replica');
+    assert.equal(replication.writeRisk !== undefined, isRisk);
+  });
+}
