@@ -4,11 +4,7 @@ import type { ContainerObject } from '../kubernetes/objects.ts';
 import { summarizeContainer } from '../kubernetes/pods.ts';
 import { hasParallelPodManagement } from '../kubernetes/stateful-set.ts';
 import { isContainerRunningDataServer } from '../profiles/containers.ts';
-import {
-  findTiebreakerSetting,
-  readDeclaredVoters,
-  readDeclaredWeights,
-} from '../profiles/from-settings.ts';
+import { readDeclaredVoters, readDeclaredWeights } from '../profiles/from-settings.ts';
 import { OPERATORS } from '../profiles/operators.ts';
 import { hasMajority, warnAboutDisruptionBudgets, warnAboutTooFewVoters } from './availability.ts';
 import { findDataContainerInTemplate, warnAboutEphemeralData } from './data-volumes.ts';
@@ -63,7 +59,6 @@ export function listInjectionWarnings(
     plan.gate && warnAboutWaitingForPeers(set, manifests),
     warnAboutTooFewVoters(set, plan, manifests),
     warnAboutEphemeralData(set, plan.profile, manifests),
-    warnAboutTiebreaker(set, plan, manifests),
     ...(noQuorum === null ? warnAboutLivenessProbes(set, plan, manifests) : []),
     ...warnAboutDisruptionBudgets(set, plan, manifests),
     ...adviseOnUpdateStrategy(set, plan, switchesToOnDelete),
@@ -201,20 +196,6 @@ function warnAboutSeparateDataServers(set: StatefulSet, plan: SidecarPlan): Advi
   return (
     findDataContainerInTemplate(set, plan.profile) === null &&
     `these pods seem to run ${profile.title} without a data server. The sidecar queries only the servers in its own pod, so it cannot see that a primary in another pod rejects writes, for example because its memory is full. Alert on the data servers' own metrics or on your clients' errors too`
-  );
-}
-
-/** Warns that the gate defeats an external tiebreaker, whose decision the sidecar cannot read. */
-function warnAboutTiebreaker(
-  set: StatefulSet,
-  { gate, profile }: SidecarPlan,
-  manifests: Manifests,
-): Advice {
-  if (!gate) return null;
-  const setting = findTiebreakerSetting(profile, listServerSettings(set, profile, manifests));
-  return (
-    setting !== null &&
-    `the server configuration sets ${setting}, which lets one of two voters keep serving after the other has failed. The sidecar cannot confirm that quorum, so --gate would make the last working server unready and remove it from its Services. Omit --gate, or run three voters without ${setting}`
   );
 }
 

@@ -1,4 +1,5 @@
-/** Warns if a restart or a node drain can cost an ensemble its quorum. */
+/** Checks whether a restart, a node drain or the gate can cost an ensemble its quorum. */
+import { UsageError } from '../../config/usage-error.ts';
 import { getBuiltInProfile } from '../../config/values.ts';
 import { needsMajority } from '../../model/profile.ts';
 import {
@@ -8,9 +9,15 @@ import {
   formatBudgetLimit,
 } from '../kubernetes/disruption-budget.ts';
 import { type DisruptionBudgetObject, parsePods } from '../kubernetes/objects.ts';
-import { findNonVotingRoleSetting } from './declared-config.ts';
+import { findTiebreakerSetting } from '../profiles/from-settings.ts';
+import { findNonVotingRoleSetting, listServerSettings } from './declared-config.ts';
 import type { Manifests } from './grouped-manifests.ts';
-import { getInjectedPodLabels, isSameNamespace, type StatefulSet } from './manifest.ts';
+import {
+  formatObjectName,
+  getInjectedPodLabels,
+  isSameNamespace,
+  type StatefulSet,
+} from './manifest.ts';
 import type { Advice } from './messages.ts';
 import type { EnvOverrides } from './sidecar.ts';
 
@@ -54,6 +61,20 @@ export function warnAboutTooFewVoters(
   return (
     quorum?.toleratedFailures === 0 &&
     `the ensemble has only ${quorum.voters === 1 ? 'one voter' : 'two voters'}, so it is unavailable while any voter restarts. \`quorum-probe rollout\` replaces a working voter of such an ensemble only if you add \`--accept-risk too-few-voters\`. To avoid the downtime, run at least three voters`
+  );
+}
+
+/** The sidecar cannot read a tiebreaker's decision. The server uses one only if it has two voters. */
+export function assertGateKeepsLastServer(
+  set: StatefulSet,
+  ensemble: Ensemble,
+  manifests: Manifests,
+): void {
+  const { profile } = ensemble;
+  const setting = findTiebreakerSetting(profile, listServerSettings(set, profile, manifests));
+  if (setting === null || countVoters(set, ensemble) !== 2) return;
+  throw new UsageError(
+    `${formatObjectName(set)}: --gate: ${setting} lets one of two voters keep serving after the other has failed, but the sidecar cannot confirm that quorum and would remove the last working server from its Services; omit --gate, or run three voters`,
   );
 }
 

@@ -16,6 +16,7 @@ import { CONTAINER_NAME, summarizeContainer } from '../kubernetes/pods.ts';
 import { hasParallelPodManagement } from '../kubernetes/stateful-set.ts';
 import { detectSystemFromContainers, isContainerRunningProgram } from '../profiles/containers.ts';
 import { declaresDedicatedLeader } from '../profiles/from-settings.ts';
+import { assertGateKeepsLastServer } from './availability.ts';
 import {
   explainMissingQuorumOfSet,
   findNonVotingRoleSetting,
@@ -243,6 +244,7 @@ export function planInjection(
     findServerInTemplate(set, profile),
   );
   assertGateHasLogin(title, plan);
+  if (plan.gate) assertGateKeepsLastServer(set, plan, manifests);
   if (plan.uid === null && set.spec.template.spec.securityContext?.runAsUser === 0) {
     throw new UsageError(
       `${title}: --run-as-user=none: the sidecar would inherit runAsUser: 0 from the pod and fail to start, because it sets runAsNonRoot; set --run-as-user to a non-root uid`,

@@ -66,14 +66,15 @@ for (const [profile, args, isProtected] of [
   });
 }
 
-test('inject warns about a gate on an ensemble with an oracle', () => {
-  const warns = (setting: string, ...options: string[]) =>
-    inject('zookeeper', [setting], ...options).includes('the last working server');
-  assert.equal(warns('oraclePath=/data/oracle', '--gate'), true);
-  assert.equal(warns('ZOO_CFG_ORACLE_PATH=/data/oracle', '--gate'), true);
-  assert.equal(warns('oraclePath=/data/oracle'), false);
-  assert.equal(warns('#oraclePath=/data/oracle', '--gate'), false);
-  assert.equal(warns('dataDir=/data/oracle', '--gate'), false);
+test('inject refuses the gate only for two voters with an oracle', () => {
+  const two = ['--members=db-0.db,db-1.db'];
+  for (const setting of ['oraclePath=/data/oracle', 'ZOO_CFG_ORACLE_PATH=/data/oracle']) {
+    assert.throws(() => inject('zookeeper', [setting], ...two, '--gate'), /last working server/);
+    assert.doesNotMatch(inject('zookeeper', [setting], ...two), /readinessProbe/);
+    assert.match(inject('zookeeper', [setting], '--gate'), /readinessProbe/);
+  }
+  for (const setting of ['#oraclePath=/data/oracle', 'dataDir=/data/oracle'])
+    assert.match(inject('zookeeper', [setting], ...two, '--gate'), /readinessProbe/);
 });
 
 const MULTI_ADDRESS = [0, 1, 2].map(
