@@ -180,6 +180,16 @@ const shards = z.strictObject(
     ),
     primaries: field.describe('The field that holds the number of active primary shards.'),
     copies: field.describe('The field that holds the number of active primary and replica shards.'),
+    replicas: z
+      .strictObject(
+        {
+          indices: field.describe('The field that maps the name of each index to an object.'),
+          count: text.describe('The JSON key that holds the number of replicas in each object.'),
+        },
+        'must be a mapping with the keys "indices" and "count"',
+      )
+      .optional()
+      .describe('The replicas of each index, if the indices can differ in their number.'),
   },
   'must be a mapping with the keys "health", "primaries" and "copies"',
 );

@@ -124,8 +124,8 @@ export const elasticsearch: Profile = {
     // The requests that decide readiness use `local=true` to read the node's own copy of the cluster
     // state. Only stop decisions use /_cluster/health, because it depends on the master.
     //
-    // The sidecar sends the requests in order, and skips the rest if one times out. The two slowest
-    // come last: `health` waits for the master, and `blocks` can list thousands of indices.
+    // The sidecar sends the requests in order, and skips the rest if one times out. The slowest
+    // come last: `health` waits for the master, and the later ones can list thousands of indices.
     requests: [
       {
         name: 'state',
@@ -174,6 +174,13 @@ export const elasticsearch: Profile = {
         replacement: { onWarning, path: `/_cluster/state/blocks?${BLOCK_FILTER}` },
         when: { 'state.json.cluster_uuid': '.+' },
         intervalMs: 5_000,
+      },
+      // Only a green cluster can show that a stop is safe, so no other gets this request.
+      {
+        name: 'replicas',
+        path: '/_cluster/health?level=indices&local=true&filter_path=indices.*.number_of_replicas',
+        when: { 'health.json.status': 'green' },
+        intervalMs: 30_000,
       },
     ],
     rules: [
@@ -226,6 +233,7 @@ export const elasticsearch: Profile = {
       health: 'health.json.status',
       primaries: 'health.json.active_primary_shards',
       copies: 'health.json.active_shards',
+      replicas: { indices: 'replicas.json.indices', count: 'number_of_replicas' },
     },
     clusterId: 'state.json.cluster_uuid',
     leader: 'master.json.0.ip',

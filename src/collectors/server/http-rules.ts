@@ -178,7 +178,15 @@ function readRedundancy(
   if (health !== 'green' || typeof primaries !== 'number' || typeof copies !== 'number')
     return undefined;
   // A shard that is configured without a replica is green too.
-  return copies >= 2 * primaries ? 'replicated' : 'unreplicated';
+  if (copies < 2 * primaries) return 'unreplicated';
+  const { replicas } = shards;
+  if (replicas === undefined || primaries === 0) return 'replicated';
+  // In the totals, an index with several replicas can make up for one that has none.
+  const indices = Object.values(readValue(responses, replicas.indices) ?? {});
+  const counts = indices.map((index) => readValue(index, replicas.count));
+  if (counts.includes(0)) return 'unreplicated';
+  const isComplete = counts.length > 0 && counts.every((count) => typeof count === 'number');
+  return isComplete ? 'replicated' : undefined;
 }
 
 function deriveRole(selfId: string | null, leaderId: string | null): ServerRole | null {

@@ -26,8 +26,17 @@ const PODS = ['zookeeper-0', 'zookeeper-1', 'zookeeper-2'];
 const YELLOW = readShardHealth('elasticsearch', 'yellow');
 const RECOVERING = readShardHealth('elasticsearch', 'initializing');
 
+function describeReplicas(...counts: readonly number[]): string {
+  const indices = counts.map((count, index) => [`logs.${index}`, { number_of_replicas: count }]);
+  return `200 ${JSON.stringify({ indices: Object.fromEntries(indices) })}`;
+}
+
 /** Creates three connected nodes. The responses have the form `CODE BODY`. */
-function listNodes(health: string, getState = (_ordinal: number) => WITH_MASTER): FakeMember[] {
+function listNodes(
+  health: string,
+  getState = (_ordinal: number) => WITH_MASTER,
+  replicas = describeReplicas(1),
+): FakeMember[] {
   return ADDRESSES.map((address, ordinal) => ({
     address,
     reads: [join(CAPTURES, 'others/elasticsearch/healthy', String(ordinal))],
@@ -35,7 +44,8 @@ function listNodes(health: string, getState = (_ordinal: number) => WITH_MASTER)
     forward: {
       9200(request) {
         const state = request.includes('/state/metadata/') ? THREE_VOTERS : getState(ordinal);
-        const response = request.startsWith('GET /_cluster/health') ? health : state;
+        const shards = request.includes('level=indices') ? replicas : health;
+        const response = request.startsWith('GET /_cluster/health') ? shards : state;
         return `HTTP/1.1 ${response.slice(0, 3)} \r\nconnection: close\r\n\r\n${response.slice(4)}`;
       },
     },
@@ -114,6 +124,19 @@ for (const [status, copies, expected] of [
 ] as const) {
   test(`--may-stop ends with "${expected}" in a ${status} cluster with ${copies} copies of 3 shards`, async () => {
     const listMembers = () => listNodes(describeHealth(status, copies));
+    assert.equal((await runRollout({ listMembers }, ['--may-stop=zookeeper-1'])).outcome, expected);
+  });
+}
+
+for (const [situation, replicas, expected] of [
+  ['every index has a replica', describeReplicas(1, 1, 1), 'complete'],
+  ['one index has two replicas, and one has none', describeReplicas(2, 1, 0), 'data-copy-missing'],
+  ['the list of the indices is denied', '403 {}', 'data-copy-missing'],
+  ['the list of the indices is empty', '200 {}', 'data-copy-missing'],
+  ['the list is too long', describeReplicas(...Array(9_000).fill(1)), 'data-copy-missing'],
+] as const) {
+  test(`--may-stop ends with "${expected}" in a green cluster if ${situation}`, async () => {
+    const listMembers = () => listNodes(describeHealth('green'), undefined, replicas);
     assert.equal((await runRollout({ listMembers }, ['--may-stop=zookeeper-1'])).outcome, expected);
   });
 }
