@@ -85,12 +85,15 @@ groups:
           )
           or max by (cluster, namespace, ensemble) (quorum_probe_quorum_lost == 1)
       # The value is 1 for each reason for which a member reports failing writes. The series of a reason disappears
-      # if its pod is replaced, so the other lines record its end while any sidecar answers.
+      # if its pod is replaced, so the other lines record its end while any sidecar answers. They wait if the scrapes
+      # of that pod have just begun to fail, because those of the others may fail a moment later.
       - record: cluster_namespace_ensemble_reason:quorum_probe_writes_failing:max
         expr: |-
           max by (cluster, namespace, ensemble, reason) (quorum_probe_writes_failing)
           or 0 * (max by (cluster, namespace, ensemble, reason) (last_over_time(cluster_namespace_ensemble_reason:quorum_probe_writes_failing:max[10m])) == 1)
             and on (cluster, namespace, ensemble) quorum_probe_writes_blocked
+            unless on (cluster, namespace, ensemble, reason) (last_over_time(quorum_probe_writes_failing[125s]) == 1
+              and on (cluster, namespace, ensemble, pod, instance) up{job="quorum-probe"} == 0)
       # 1 if any member is in a quorum. The timestamps exclude a value from an earlier scrape, which VictoriaMetrics
       # returns in place of NaN.
       - record: cluster_namespace_ensemble:quorum_probe_in_quorum:max

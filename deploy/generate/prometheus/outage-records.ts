@@ -126,12 +126,14 @@ function buildWritesFailingRecord(settings: RuleSettings): RecordingRule {
   const lastValue = maxBy(settings, ['reason'], `last_over_time(${record}[${EVIDENCE_WINDOW}])`);
   return {
     comment:
-      'The value is 1 for each reason for which a member reports failing writes. The series of a reason disappears if its pod is replaced, so the other lines record its end while any sidecar answers.',
+      'The value is 1 for each reason for which a member reports failing writes. The series of a reason disappears if its pod is replaced, so the other lines record its end while any sidecar answers. They wait if the scrapes of that pod have just begun to fail, because those of the others may fail a moment later.',
     record,
     expr: [
       selectWritesFailing(settings),
       `or 0 * (${lastValue} == 1)`,
       `  and on ${formatLabels(settings)} ${WRITES_BLOCKED}`,
+      `  unless on ${formatLabels(settings, 'reason')} (last_over_time(quorum_probe_writes_failing[125s]) == 1`,
+      `    and on ${formatLabels(settings, 'pod', 'instance')} up{job="${settings.job}"} == 0)`,
     ].join('\n'),
   };
 }

@@ -169,6 +169,12 @@ const CHANGING_OUTAGES: readonly History[] = [
     [420, NO_SCRAPES],
     [30, FULL],
   ]),
+  defineOutage('the scrapes of a full primary fail before those of its replicas', [
+    [120, FULL],
+    [45, pods(IN, IN, 'unreached')],
+    [375, NO_SCRAPES],
+    [30, FULL],
+  ]),
   defineOutage('scrapes fail during a lost quorum', [
     [180, LOST],
     [420, NO_SCRAPES],
