@@ -161,8 +161,8 @@ const CHANGING_OUTAGES: readonly History[] = [
   ]),
   defineOutage('kube-state-metrics restarts in a total outage', [
     [120, ALL_DOWN],
-    [180, NO_PODS],
-    [120, ALL_DOWN],
+    [120, NO_PODS],
+    [180, ALL_DOWN],
   ]),
   defineOutage('scrapes fail during blocked writes', [
     [120, FULL],
