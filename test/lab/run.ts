@@ -39,7 +39,7 @@ const sideBySide = Number(options['at-once'] ?? (options['both-sources'] ? '1' :
 const ALONE = /^workspace\.|\.(?:fetched|long)\./;
 
 /** These files take the longest. They start first, so that the lanes end at about the same time. */
-const LONGEST = /^(?:accuracy|alerts|bootstrap|mesh|plain|rabbitmq|rolling|variants)\.test/;
+const LONGEST = /^(?:accuracy|alerts|mesh|plain|rabbitmq)\.test/;
 
 /** A single file cannot interleave with another, so it prints at once, and a killed run keeps its output. */
 const isOnlyFile = files.length === 1;
