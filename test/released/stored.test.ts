@@ -151,10 +151,11 @@ for (const { release, text } of listDistinct(/^profiles\/etcd\.yaml$/)) {
  */
 function getStoredSources(release: string, manifest: string): [string, string] {
   if (manifest === 'gate') return ['peers,envoy', 'peers,envoy'];
-  if (release === 'e45587d') return ['server,envoy', 'server'];
   // These releases set QUORUM_PROBE_ASK, which overrides envFrom.
   if (/^(?:6d21a2e7|0\.[1-4]\.0)$/.test(release)) return ['envoy', 'envoy'];
-  return ['server,envoy', 'server,envoy'];
+  // The manifests of these releases add envoy to any list.
+  if (/^0\.(?:[5-9]|10)\.0$/.test(release)) return ['server,envoy', 'server,envoy'];
+  return ['server,envoy', 'server'];
 }
 
 /** The values of the variables that the kubelet takes from the pod's fields. */
