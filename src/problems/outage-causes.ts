@@ -55,7 +55,8 @@ export const OUTAGE_SENTENCES: Readonly<Record<MemberCause | OutageReason, Cause
   'mesh-fault': { text: 'The service mesh blocks the peer traffic of' },
   'wrong-listener': { text: 'The server listens on an address that its peers cannot reach on' },
   'dns-down': { text: 'DNS lookups fail on' },
-  // This precedes `old-addresses`, which can remain after the rollout that has introduced a wrong password.
+  // A rollout with a wrong password breaks the handshake, and also gives the pods new addresses. The
+  // handshake is the real fault, so it ranks above `old-addresses`.
   'handshake-fails': { text: 'The handshake with the peers fails on' },
   'old-addresses': { text: 'The server dials former addresses of its peers on' },
   'descriptors-exhausted': { text: 'The server has run out of file descriptors on' },

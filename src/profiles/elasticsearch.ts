@@ -175,7 +175,8 @@ export const elasticsearch: Profile = {
         when: { 'state.json.cluster_uuid': '.+' },
         intervalMs: 5_000,
       },
-      // Only a green cluster can show that a stop is safe, so no other gets this request.
+      // This request finds indices without a replica. It is skipped while the health is yellow or red,
+      // because no stop is safe then anyway.
       {
         name: 'replicas',
         path: '/_cluster/health?level=indices&local=true&filter_path=indices.*.number_of_replicas',

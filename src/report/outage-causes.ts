@@ -84,7 +84,8 @@ function listPeerCauses(evaluation: Evaluation): Causes {
       ? isIn && lacksVotes && addresses.length === 0
       : status === 'missing' || status === 'connecting' || status === 'stalled',
   );
-  // DNS decides which pods are absent, because a follower has no connection to the other followers in any case.
+  // A pod counts as absent if its DNS name is gone. A missing connection would prove nothing, because followers
+  // need not connect to each other. A working connection overrides DNS.
   const linked = new Set(peers.filter(({ status }) => status === 'linked').map(({ name }) => name));
   const absent = listAbsentPods(evaluation).filter(({ name }) => !linked.has(name));
   return (

@@ -64,7 +64,10 @@ export function warnAboutTooFewVoters(
   );
 }
 
-/** The sidecar cannot read a tiebreaker's decision. The server uses one only if it has two voters. */
+/**
+ * Refuses the gate if an external tiebreaker can let one of two voters serve alone. The sidecar cannot read
+ * that decision, so it would make the server unready. With any other number of voters, the server ignores the tiebreaker.
+ */
 export function assertGateKeepsLastServer(
   set: StatefulSet,
   ensemble: Ensemble,

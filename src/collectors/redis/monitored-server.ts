@@ -11,11 +11,14 @@ import { type ErrorCounter, findWriteRefusal, findWriteRisk } from './writes.ts'
 /** What a sentinel knows about the replicas of one master. */
 export interface ReplicaCounts {
   readonly working: number;
-  /** The working replicas whose `replica-priority` is not 0. Null if the replicas were not listed. */
+  /** The working replicas whose `replica-priority` is not 0. Null without a reply to `SENTINEL REPLICAS`. */
   readonly candidates: number | null;
 }
 
-/** `listed` has the replicas of the sentinel's only master, and is null if it monitors several. */
+/**
+ * `masters` are all masters that the sentinel monitors. If there is exactly one, the caller has already
+ * counted its replicas in `listed`. Otherwise `listed` is null.
+ */
 export async function queryMonitoredServer(
   send: RedisCommandSender,
   masters: readonly MonitoredMaster[],
@@ -45,7 +48,11 @@ export async function queryMonitoredServer(
   });
 }
 
-/** An announced address need not be the one that the replica dials, so the master with the fewest replicas then counts. */
+/**
+ * Returns the number of replicas that the sentinel knows for this replica's master. The replica may use
+ * another address for that master than the sentinel does. If no address matches, the function takes the
+ * master with the fewest replicas, so that a wrong guess can only refuse a stop.
+ */
 function countKnownReplicas(
   info: string,
   masters: readonly MonitoredMaster[],

@@ -181,7 +181,7 @@ function readRedundancy(
   if (copies < 2 * primaries) return 'unreplicated';
   const { replicas } = shards;
   if (replicas === undefined || primaries === 0) return 'replicated';
-  // In the totals, an index with several replicas can make up for one that has none.
+  // The totals are also high enough if one index has two replicas and another has none, so each index is checked.
   const indices = Object.values(readValue(responses, replicas.indices) ?? {});
   const counts = indices.map((index) => readValue(index, replicas.count));
   if (counts.includes(0)) return 'unreplicated';
