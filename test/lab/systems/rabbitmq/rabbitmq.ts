@@ -1,6 +1,6 @@
 import { chmod, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { eventually } from '../../../support/eventually.ts';
 import type { Member } from '../../harness/members.ts';
 import { type RunningProcess, start, UIDS } from '../../harness/processes.ts';
 import { type Place, runInPod, type System } from '../../harness/system.ts';
@@ -73,8 +73,7 @@ export function listToolVariables({ directory, pod }: Place): string[] {
   ];
 }
 
-const SPLIT_TRIES = 50;
-const SPLIT_RETRY_MS = 100;
+const SPLIT_TIMEOUT_MS = 30_000;
 
 /**
  * Resumes a hung node and restarts it. The other nodes have marked it as down without its
@@ -82,17 +81,22 @@ const SPLIT_RETRY_MS = 100;
  * restart.
  */
 export async function resumeAndRestart(member: Member): Promise<void> {
+  const name = formatNodeName(member.pod);
+  // The sidecar reports the hang at about the time at which the peers give up, so either can be first.
+  for (const pod of member.fabric.pods.filter(({ index }) => index !== member.pod.index))
+    await waitForTruth({ ...member, pod }, `not lists:member(list_to_atom("${name}"), nodes())`);
   member.server.signal('SIGCONT');
-  for (let tries = 0; !(await isSplit(member)); tries++) {
-    if (tries === SPLIT_TRIES) throw new Error('the node sees no partition');
-    await sleep(SPLIT_RETRY_MS);
-  }
+  await waitForTruth(member, 'rabbit_node_monitor:partitions() =/= []');
   await member.server.stop('SIGTERM');
   await member.server.start();
 }
 
-async function isSplit(place: Place): Promise<boolean> {
-  return (await evaluate(place, 'rabbit_node_monitor:partitions()'))?.includes('rabbit@') ?? false;
+async function waitForTruth(place: Place, expression: string): Promise<void> {
+  await eventually({
+    what: `${expression} is true on ${place.pod.name}`,
+    withinMs: SPLIT_TIMEOUT_MS,
+    check: async () => (await evaluate(place, expression))?.includes('true') || null,
+  });
 }
 
 function formatNodeName({ address }: { readonly address: string }): string {
