@@ -31,6 +31,6 @@ for (const [name, fetchSystem] of [
     await waitForStopDecision(member, /^allowed: .*configured to have no second copy/);
 
     await put('/*,.logs.0/_settings', { number_of_replicas: 1 });
-    await waitForStopDecision(member, /^allowed: (?!.*cop[yi])/);
+    await waitForStopDecision(member, /^safe$/m);
   });
 }
