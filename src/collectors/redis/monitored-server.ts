@@ -3,7 +3,6 @@ import { createServerStatus, type ServerStatus } from '../../model/server-status
 import { parseCount } from '../../util/pure/numbers.ts';
 import { extractHost } from '../server/hosts.ts';
 import { convertUnexpectedReplyToStatus, type RedisCommandSender } from './adapter.ts';
-import type { MonitoredMaster } from './monitored-masters.ts';
 import { parseReplication } from './replication.ts';
 import { readInfoField } from './resp.ts';
 import { type ErrorCounter, findWriteRefusal, findWriteRisk } from './writes.ts';
@@ -15,14 +14,13 @@ export interface ReplicaCounts {
   readonly candidates: number | null;
 }
 
-/**
- * `masters` are all masters that the sentinel monitors. If there is exactly one, the caller has already
- * counted its replicas in `listed`. Otherwise `listed` is null.
- */
+/** Returns the counts of each master that a replica may belong to, given the address that the replica dials. */
+export type ReplicaCounter = (masterAddress: string) => Promise<readonly ReplicaCounts[]>;
+
+/** `countReplicas` is null if the sentinel has not answered. */
 export async function queryMonitoredServer(
   send: RedisCommandSender,
-  masters: readonly MonitoredMaster[],
-  listed: ReplicaCounts | null,
+  countReplicas: ReplicaCounter | null,
   hasNewErrors: ErrorCounter,
 ): Promise<ServerStatus> {
   const [info, persistence] = await send([
@@ -33,33 +31,20 @@ export async function queryMonitoredServer(
   if (typeof info !== 'string' || replication === null)
     return convertUnexpectedReplyToStatus('INFO', info);
   const rejection = await findWriteRefusal(send, info, persistence, hasNewErrors);
-  const replicas = listed ?? countKnownReplicas(info, masters);
-  if (replication.role === 'primary' || replication.problem !== null || replicas === null)
-    return createServerStatus('serving', { replication, ...rejection });
-  const { working, candidates } = replicas;
+  const port = parseCount(readInfoField(info, 'master_port'));
+  const masterAddress = `${extractHost(readInfoField(info, 'master_host'))}:${port}`;
+  const isSyncedReplica = replication.role === 'replica' && replication.problem === null;
+  const groups = isSyncedReplica && countReplicas ? await countReplicas(masterAddress) : [];
+  if (groups.length === 0) return createServerStatus('serving', { replication, ...rejection });
+  const otherReplicas = Math.min(...groups.map(({ working }) => working)) - 1;
   const isLastCandidate =
-    working > 1 && candidates === 1 && readInfoField(info, 'slave_priority') !== '0';
+    groups.some(({ working, candidates }) => working > 1 && candidates === 1) &&
+    readInfoField(info, 'slave_priority') !== '0';
   return createServerStatus('serving', {
     replication: {
       ...replication,
-      ...(await findWriteRisk(send, info, working - 1)),
+      ...(await findWriteRisk(send, info, otherReplicas)),
       ...(isLastCandidate && { isLastCandidate }),
     },
   });
-}
-
-/**
- * Returns the number of replicas that the sentinel knows for this replica's master. The replica may use
- * another address for that master than the sentinel does. If no address matches, the function takes the
- * master with the fewest replicas, so that a wrong guess can only refuse a stop.
- */
-function countKnownReplicas(
-  info: string,
-  masters: readonly MonitoredMaster[],
-): ReplicaCounts | null {
-  const port = parseCount(readInfoField(info, 'master_port'));
-  const address = `${extractHost(readInfoField(info, 'master_host'))}:${port}`;
-  const named = masters.filter(({ primary }) => primary.address === address);
-  const counts = (named.length > 0 ? named : masters).map(({ knownReplicas }) => knownReplicas);
-  return counts.length === 0 ? null : { working: Math.min(...counts), candidates: null };
 }

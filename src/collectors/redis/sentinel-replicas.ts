@@ -24,6 +24,15 @@ interface SurveyResult {
 interface ReplicaSurvey {
   /** Counts the replicas of one master now. */
   count(send: RedisCommandSender, master: MonitoredMaster): Promise<ReplicaCounts>;
+  /**
+   * Counts the replicas of the master with this address. A replica may know its master by another address than the
+   * sentinel does. In that case every master is counted, so that a wrong guess can only refuse a stop.
+   */
+  countByAddress(
+    send: RedisCommandSender,
+    masters: readonly MonitoredMaster[],
+    address: string,
+  ): Promise<readonly ReplicaCounts[]>;
   /** Explains each master that no replica, or one without its data, would replace. One call lists the replicas of at most one master. */
   listRisks(send: RedisCommandSender, masters: readonly MonitoredMaster[]): Promise<FailoverRisks>;
 }
@@ -52,12 +61,21 @@ export function createReplicaSurvey(clock: () => number): ReplicaSurvey {
     return list;
   }
 
+  async function count(send: RedisCommandSender, master: MonitoredMaster): Promise<ReplicaCounts> {
+    const list = master.knownReplicas > 1 ? await queryReplicas(send, master) : null;
+    if (list === null) return { working: master.knownReplicas, candidates: null };
+    const working = list.filter(isReachable);
+    return { working: working.length, candidates: working.filter(mayBePromoted).length };
+  }
+
   return {
-    async count(send, master) {
-      const list = master.knownReplicas > 1 ? await queryReplicas(send, master) : null;
-      if (list === null) return { working: master.knownReplicas, candidates: null };
-      const working = list.filter(isReachable);
-      return { working: working.length, candidates: working.filter(mayBePromoted).length };
+    count,
+    async countByAddress(send, masters, address) {
+      const named = masters.filter(({ primary }) => primary.address === address);
+      const counts: ReplicaCounts[] = [];
+      for (const master of named.length > 0 ? named : masters)
+        counts.push(await count(send, master));
+      return counts;
     },
     async listRisks(send, masters) {
       // A failed master and its failover have findings of their own.

@@ -13,7 +13,7 @@ import {
   type MonitoredMaster,
   parseMasters,
 } from './monitored-masters.ts';
-import { queryMonitoredServer, type ReplicaCounts } from './monitored-server.ts';
+import { queryMonitoredServer, type ReplicaCounter } from './monitored-server.ts';
 import { describeUnreadReplication } from './replication.ts';
 import { getRedisErrorCode, type RedisReply } from './resp.ts';
 import { createReplicaSurvey, type FailoverRisks } from './sentinel-replicas.ts';
@@ -22,7 +22,7 @@ import { createErrorCounter } from './writes.ts';
 /** The results of a sentinel's query that the query of its Redis server needs. */
 interface SentinelKnowledge {
   masters: readonly MonitoredMaster[] | null;
-  replicas: ReplicaCounts | null;
+  countReplicas: ReplicaCounter | null;
   group?: string;
 }
 
@@ -41,7 +41,7 @@ export function createSentinelAdapter(
   return {
     async query(target) {
       const { dataServer } = target;
-      const known: SentinelKnowledge = { masters: null, replicas: null };
+      const known: SentinelKnowledge = { masters: null, countReplicas: null };
       const status = await sentinel.query(target, async (send) => {
         const [list, info] = await send([
           ['SENTINEL', 'MASTERS'],
@@ -52,16 +52,22 @@ export function createSentinelAdapter(
         known.masters = masters;
         const [master, second] = masters;
         if (dataServer !== undefined && master !== undefined && second === undefined) {
-          known.replicas = await survey.count(send, master);
+          const counts = await survey.count(send, master);
+          known.countReplicas = async () => [counts];
           if (/^[!-~]{1,128}$/.test(master.name)) known.group = master.name;
         }
-        return await queryQuorum(send, masters, info, await survey.listRisks(send, masters));
+        const risks = await survey.listRisks(send, masters);
+        const quorum = await queryQuorum(send, masters, info, risks);
+        // Only the Redis server knows which of several masters is its own. A denied request closes the connection.
+        if (quorum.state !== 'unauthorized')
+          known.countReplicas ??= (address) => survey.countByAddress(send, masters, address);
+        return quorum;
       });
       if (dataServer === undefined) return { status, srvr: null };
       // Redis can be a working master although its sentinel has failed, so it is asked in any case.
-      const { masters, replicas, ...group } = known;
+      const { masters, countReplicas, ...group } = known;
       const data = await redis.query({ ...target, ...dataServer }, async (send) => {
-        const server = await queryMonitoredServer(send, masters ?? [], replicas, hasNewErrors);
+        const server = await queryMonitoredServer(send, countReplicas, hasNewErrors);
         const identity = await identifyMaster(send, server, masters);
         return {
           ...server,

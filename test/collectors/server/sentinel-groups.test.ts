@@ -158,22 +158,30 @@ test('a sentinel at maxclients refuses connections as one of several members', a
   assert.equal(refusal?.code, 'member-refuses-connections');
 });
 
-for (const [situation, host, isRisk] of [
-  ['is the only replica of its master', '192.0.2.1', true],
-  ['has another replica beside it', '192.0.2.9', false],
-  ['dials an address that no master announces', 'redis.example', true],
+const NO_PROMOTION = { 'slave-priority': '0' };
+const [FIRST, SECOND, UNANNOUNCED] = ['192.0.2.1', '192.0.2.9', 'redis.example'];
+
+// The first master has one replica, and the second has the listed ones.
+for (const [situation, host, replicas, isNeeded, isLastCandidate] of [
+  ['is the only replica of its master', FIRST, [{}, {}], true, undefined],
+  ['has another replica beside it', SECOND, [{}, {}], false, undefined],
+  ['has only a dead replica beside it', SECOND, [{}, UNREACHABLE], true, undefined],
+  ['has only a replica with priority 0 beside it', SECOND, [{}, NO_PROMOTION], false, true],
+  ['shares no master with a replica of priority 0', FIRST, [{}, NO_PROMOTION], true, undefined],
+  ['dials an address that no master announces', UNANNOUNCED, [{}, NO_PROMOTION], true, true],
 ] as const) {
-  test(`among several masters, a replica that ${situation} is ${isRisk ? '' : 'not '}needed for min-replicas-to-write`, async (t) => {
-    const port = await serveSentinel(t, [
-      {},
-      { name: 'other', ip: '192.0.2.9', 'num-slaves': '2' },
-    ]);
+  test(`among several masters, the stop risks are known for a replica that ${situation}`, async (t) => {
+    const masters = [{}, { name: 'other', ip: SECOND, 'num-slaves': '2' }];
+    const port = await serveSentinel(t, masters, replicas);
     const info = `role:slave\r\nmaster_host:${host}\r\nmaster_port:6379\r\nmaster_link_status:up\r\nmin_slaves_good_slaves:0\r\n`;
     const dataServer = { host: '127.0.0.1', port: await serveRedis(t, () => info) };
     const adapter = createSentinelAdapter();
     t.after(() => adapter.close?.());
     const { replication } = (await adapter.query({ ...TARGET, port, dataServer })).status;
     assert.equal(replication?.role, 'replica');
-    assert.equal(replication.writeRisk !== undefined, isRisk);
+    assert.deepEqual(
+      [replication.writeRisk !== undefined, replication.isLastCandidate],
+      [isNeeded, isLastCandidate],
+    );
   });
 }

@@ -7,7 +7,7 @@ import { eventually } from '../../support/eventually.ts';
 import { AGENT_PORT, stageAgent } from '../harness/agent.ts';
 import { getMember, type Member } from '../harness/members.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
-import { runInPod } from '../harness/system.ts';
+import { runInPod, startInPod } from '../harness/system.ts';
 import {
   type RedisEnsemble,
   startCluster,
@@ -69,6 +69,26 @@ test('the stop of a Sentinel pod needs evidence about its data', { skip }, async
   );
   await master.server.stop();
   await waitForResponse(master, `${STOP}&wait=5s`, NOT_SAFE, /503$/);
+});
+
+test('a second master hides no risk in the stop of a replica', { skip }, async (t) => {
+  const ensemble = await startSentinels(t, {
+    settings: ['', '', 'replica-priority 0'],
+    downAfterMs: 3000,
+  });
+  const [master, candidate, other] = ensemble.members;
+  startInPod(master, 'cache.log', ['redis-server', '--port', '6380', '--protected-mode', 'no']);
+  for (const { sentinel } of ensemble.members)
+    await waitForReply(sentinel, `SENTINEL MONITOR cache ${master.pod.address} 6380 2`, /OK/);
+  await startSidecars(ensemble);
+  await waitForResponse(other, STOP, SAFE);
+  await waitForResponse(candidate, STOP, NOT_SAFE, /no other replica may take over/);
+
+  for (const { redis } of ensemble.members) await redis('CONFIG SET min-replicas-to-write 1');
+  await waitForResponse(other, STOP, SAFE);
+  // The sentinels keep counting this replica after it has died.
+  await candidate.server.stop('SIGKILL');
+  await waitForResponse(other, STOP, NOT_SAFE, /min-replicas-to-write/);
 });
 
 test('rollout prints the failover for a master whose sentinel is dead', { skip }, async (t) => {
