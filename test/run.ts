@@ -62,11 +62,17 @@ const { values, positionals } = parseArgs({
 if (values['download-only']) {
   fetchTools();
 } else if (positionals.length > 0) {
-  process.exitCode = await runParts(positionals);
+  process.exitCode = await runParts(positionals).catch(reportCrash);
 } else {
   // A plain `npm test` must pass with only Node.js, even on a machine that sets CI=true.
   process.env['QUORUM_TEST_TOOLS'] = 'optional';
-  process.exitCode = await runParts(DEFAULT_PARTS);
+  process.exitCode = await runParts(DEFAULT_PARTS).catch(reportCrash);
+}
+
+/** Once `run()` has started, node:test handles this process's uncaught errors, and prints nothing. */
+function reportCrash(error: unknown): number {
+  console.error(error);
+  return 1;
 }
 
 async function runParts(names: readonly string[]): Promise<number> {

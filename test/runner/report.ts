@@ -18,7 +18,7 @@ export async function* report(
 ): AsyncGenerator<string, void> {
   const skips: Skips = new Map();
   const ran = filterSkips(events, skips);
-  yield* isVerbose ? Readable.from(ran).compose(new spec()) : summarize(ran);
+  yield* isVerbose ? Readable.from(ran).compose(new spec()).setEncoding('utf8') : summarize(ran);
   yield formatSkips(skips);
 }
 

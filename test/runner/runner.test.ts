@@ -12,7 +12,7 @@ import {
   resolveTestPath,
   SCENARIOS,
 } from './parts.ts';
-import { filterSkips, formatSkips, summarize } from './report.ts';
+import { filterSkips, formatSkips, report, summarize } from './report.ts';
 
 test('a test file that no part lists belongs to the pure part', () => {
   const parts = groupFilesByPart(['new/thing.test.ts', 'demo/new.test.ts', 'http/server.test.ts']);
@@ -166,4 +166,14 @@ test('a run prints a failure whose cause has no prototype', async () => {
   let text = '';
   for await (const part of summarize(events())) text += part;
   assert.match(text, /3 is not 4/);
+});
+
+test('a verbose run lists each test as text', async () => {
+  async function* events(): AsyncGenerator<TestEvent> {
+    const data = { ...place, name: 'works' };
+    yield { type: 'test:start', data };
+    yield { type: 'test:pass', data: { ...data, details: { duration_ms: 1 } } };
+  }
+  const parts = await Array.fromAsync(report(events(), true));
+  assert.ok(parts.some((part) => typeof part === 'string' && part.includes('works')));
 });
