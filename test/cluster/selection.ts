@@ -9,14 +9,16 @@ export const SCENARIOS = join(import.meta.dirname, 'scenarios');
 
 /**
  * These files can share a cluster, because their faults, policies and mesh settings affect only their own
- * namespaces. `gate` and `recipes` mostly wait, so they run beside the story, which needs the most CPU time.
+ * namespaces. `recipes` mostly waits, so it runs beside the story, which needs the most CPU time. The two
+ * short files come last, so that both lanes end at about the same time.
  */
 export const SIDE_BY_SIDE: readonly string[] = [
   'story.test.ts',
-  'gate.test.ts',
   'recipes.test.ts',
   'guide.test.ts',
   'rollout-job.test.ts',
+  'gate.test.ts',
+  'readme.test.ts',
 ];
 
 /** The files that contain the quick cases. The acceptance case runs alone, because it allows no write gap of a second. */
