@@ -14,10 +14,16 @@ export interface ReplicaCounts {
   readonly candidates: number | null;
 }
 
-/** Returns the counts of each master that a replica may belong to, given the address that the replica dials. */
+/**
+ * Asks the sentinel about the replicas of the master at this address. If the sentinel knows no master by
+ * that address, the result has one entry for each master that it monitors.
+ */
 export type ReplicaCounter = (masterAddress: string) => Promise<readonly ReplicaCounts[]>;
 
-/** `countReplicas` is null if the sentinel has not answered. */
+/**
+ * Reads the server's role and, for a synced replica, whether its master depends on it. `countReplicas` is null
+ * if the sentinel cannot be asked, and the second check is then left out.
+ */
 export async function queryMonitoredServer(
   send: RedisCommandSender,
   countReplicas: ReplicaCounter | null,

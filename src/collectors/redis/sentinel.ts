@@ -58,7 +58,8 @@ export function createSentinelAdapter(
         }
         const risks = await survey.listRisks(send, masters);
         const quorum = await queryQuorum(send, masters, info, risks);
-        // Only the Redis server knows which of several masters is its own. A denied request closes the connection.
+        // With several masters, the replicas are counted later, after the Redis server has named its master.
+        // That needs this connection, which the client closes if the sentinel has denied a request.
         if (quorum.state !== 'unauthorized')
           known.countReplicas ??= (address) => survey.countByAddress(send, masters, address);
         return quorum;
