@@ -12,6 +12,8 @@ export interface ReplicaCounts {
   readonly working: number;
   /** The working replicas whose `replica-priority` is not 0. Null without a reply to `SENTINEL REPLICAS`. */
   readonly candidates: number | null;
+  /** Says why the replicas could not be listed. `working` then includes the dead ones. */
+  readonly gap?: Pick<ServerStatus, 'unreadStopRisk' | 'isPermissionMissing'>;
 }
 
 /**
@@ -52,5 +54,6 @@ export async function queryMonitoredServer(
       ...(await findWriteRisk(send, info, otherReplicas)),
       ...(isLastCandidate && { isLastCandidate }),
     },
+    ...groups.find(({ gap }) => gap !== undefined)?.gap,
   });
 }

@@ -2,8 +2,12 @@
 import type { Failover } from '../../model/server-status.ts';
 import { formatNameList } from '../../util/pure/lists.ts';
 import { parseCount } from '../../util/pure/numbers.ts';
-import type { RedisCommandSender } from './adapter.ts';
-import { type MonitoredMaster, readInstanceAddress } from './monitored-masters.ts';
+import { convertUnexpectedReplyToStatus, type RedisCommandSender } from './adapter.ts';
+import {
+  formatMasterName,
+  type MonitoredMaster,
+  readInstanceAddress,
+} from './monitored-masters.ts';
 import type { ReplicaCounts } from './monitored-server.ts';
 import { type RedisReply, readMapValue } from './resp.ts';
 
@@ -48,23 +52,33 @@ export function createReplicaSurvey(clock: () => number): ReplicaSurvey {
   async function queryReplicas(
     send: RedisCommandSender,
     master: MonitoredMaster,
-  ): Promise<readonly RedisReply[] | null> {
+  ): Promise<RedisReply | undefined> {
     const { name, knownReplicas } = master;
     const isListed = knownReplicas > 0 && knownReplicas <= MAX_LISTED_REPLICAS;
     const [reply] = isListed ? await send([['SENTINEL', 'REPLICAS', name]]) : [];
-    const list = Array.isArray(reply) ? reply : null;
+    const list = Array.isArray(reply) ? reply : [];
     results.set(name, {
       atMs: clock(),
-      obstacle: describeObstacle(master, list ?? []),
-      dataRisk: describeDataRisk(master, list ?? []),
+      obstacle: describeObstacle(master, list),
+      dataRisk: describeDataRisk(master, list),
     });
-    return list;
+    return reply;
   }
 
   async function count(send: RedisCommandSender, master: MonitoredMaster): Promise<ReplicaCounts> {
-    const list = master.knownReplicas > 1 ? await queryReplicas(send, master) : null;
-    if (list === null) return { working: master.knownReplicas, candidates: null };
-    const working = list.filter(isReachable);
+    const { name, knownReplicas } = master;
+    if (knownReplicas <= 1) return { working: knownReplicas, candidates: null };
+    if (knownReplicas > MAX_LISTED_REPLICAS)
+      return describeUnlisted(
+        master,
+        `the sentinel remembers more than ${MAX_LISTED_REPLICAS} replicas of ${formatMasterName(name)}`,
+      );
+    const reply = await queryReplicas(send, master);
+    if (!Array.isArray(reply)) {
+      const { state, reason } = convertUnexpectedReplyToStatus('SENTINEL REPLICAS', reply);
+      return describeUnlisted(master, reason, state === 'unauthorized');
+    }
+    const working = reply.filter(isReachable);
     return { working: working.length, candidates: working.filter(mayBePromoted).length };
   }
 
@@ -74,7 +88,12 @@ export function createReplicaSurvey(clock: () => number): ReplicaSurvey {
       const named = masters.filter(({ primary }) => primary.address === address);
       const counts: ReplicaCounts[] = [];
       for (const master of named.length > 0 ? named : masters)
-        counts.push(await count(send, master));
+        counts.push(
+          // The caller is querying the Redis server, whose status must not show a failure of the sentinel.
+          await count(send, master).catch(() =>
+            describeUnlisted(master, 'the sentinel has not answered SENTINEL REPLICAS'),
+          ),
+        );
       return counts;
     },
     async listRisks(send, masters) {
@@ -93,6 +112,19 @@ export function createReplicaSurvey(clock: () => number): ReplicaSurvey {
         ...(dataRisks.length > 0 && { dataRisks }),
       };
     },
+  };
+}
+
+function describeUnlisted(
+  { knownReplicas }: MonitoredMaster,
+  reason: string | null,
+  isPermissionMissing = false,
+): ReplicaCounts {
+  const unreadStopRisk = `it is unknown whether the master needs this replica (${reason})`;
+  return {
+    working: knownReplicas,
+    candidates: null,
+    gap: { unreadStopRisk, ...(isPermissionMissing && { isPermissionMissing }) },
   };
 }
 

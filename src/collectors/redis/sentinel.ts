@@ -76,8 +76,11 @@ export function createSentinelAdapter(
         };
       });
       const replication = { ...(data.replication ?? describeUnreadReplication(data)), ...group };
+      const { unreadStopRisk, isPermissionMissing } = data;
       return {
         status: {
+          ...(unreadStopRisk !== undefined && { unreadStopRisk }),
+          ...(isPermissionMissing && { isPermissionMissing }),
           ...status,
           warning: data.warning ?? status.warning,
           ...(data.refusal && { refusal: data.refusal }),

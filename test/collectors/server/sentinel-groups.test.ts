@@ -25,15 +25,18 @@ const TARGET = { ...SERVER_REQUEST_LIMITS, timeoutMs: 30_000, host: '127.0.0.1' 
 function serveSentinel(
   t: TestContext,
   masters: readonly Fields[],
-  replicas: readonly Fields[] | null = [{}],
+  replicas: readonly Fields[] | 'denied' | 'disconnected' = [{}],
   commands: string[] = [],
 ): Promise<number> {
   return serveRedis(t, (command) => {
     commands.push(command);
     if (command === 'SENTINEL MASTERS')
       return masters.map((one) => Object.entries({ ...MASTER, ...one }).flat());
+    if (command === 'INFO sentinel') return 'sentinel_tilt:0\r\n';
     if (!command.startsWith('SENTINEL REPLICAS')) return '+OK 3 usable Sentinels.';
-    return replicas?.map((one) => Object.entries({ ...REPLICA, ...one }).flat()) ?? '-NOPERM';
+    if (replicas === 'denied') return '-NOPERM';
+    if (replicas === 'disconnected') return null;
+    return replicas.map((one) => Object.entries({ ...REPLICA, ...one }).flat());
   });
 }
 
@@ -44,7 +47,7 @@ for (const [situation, master, replicas, expected] of [
   ['no replica', { 'num-slaves': '0' }, [], /knows none/],
   ['one of two replicas restarting', { 'num-slaves': '2' }, [UNREACHABLE, {}], null],
   ['an unannounced replica', { 'num-slaves': '2' }, [UNREACHABLE], null],
-  ['replicas that the user may not list', {}, null, null],
+  ['replicas that the user may not list', {}, 'denied', null],
   ['a running failover', { flags: 'master,failover_in_progress' }, [UNREACHABLE], null],
 ] as const) {
   test(`a master with ${situation} has ${expected ? 'an' : 'no'} obstacle to its failover`, async (t) => {
@@ -161,6 +164,18 @@ test('a sentinel at maxclients refuses connections as one of several members', a
 const NO_PROMOTION = { 'slave-priority': '0' };
 const [FIRST, SECOND, UNANNOUNCED] = ['192.0.2.1', '192.0.2.9', 'redis.example'];
 
+function formatReplicaInfo(masterHost: string): string {
+  return `role:slave\r\nmaster_host:${masterHost}\r\nmaster_port:6379\r\nmaster_link_status:up\r\nmin_slaves_good_slaves:0\r\n`;
+}
+
+/** Queries the sentinel on this port, beside a Redis server that answers every command with `info`. */
+async function queryPod(t: TestContext, port: number, info: string) {
+  const dataServer = { host: TARGET.host, port: await serveRedis(t, () => info) };
+  const adapter = createSentinelAdapter();
+  t.after(() => adapter.close?.());
+  return (await adapter.query({ ...TARGET, port, dataServer })).status;
+}
+
 // The first master has one replica, and the second has the listed ones.
 for (const [situation, host, replicas, isNeeded, isLastCandidate] of [
   ['is the only replica of its master', FIRST, [{}, {}], true, undefined],
@@ -173,11 +188,7 @@ for (const [situation, host, replicas, isNeeded, isLastCandidate] of [
   test(`among several masters, the stop risks are known for a replica that ${situation}`, async (t) => {
     const masters = [{}, { name: 'other', ip: SECOND, 'num-slaves': '2' }];
     const port = await serveSentinel(t, masters, replicas);
-    const info = `role:slave\r\nmaster_host:${host}\r\nmaster_port:6379\r\nmaster_link_status:up\r\nmin_slaves_good_slaves:0\r\n`;
-    const dataServer = { host: '127.0.0.1', port: await serveRedis(t, () => info) };
-    const adapter = createSentinelAdapter();
-    t.after(() => adapter.close?.());
-    const { replication } = (await adapter.query({ ...TARGET, port, dataServer })).status;
+    const { replication } = await queryPod(t, port, formatReplicaInfo(host));
     assert.equal(replication?.role, 'replica');
     assert.deepEqual(
       [replication.writeRisk !== undefined, replication.isLastCandidate],
@@ -185,3 +196,32 @@ for (const [situation, host, replicas, isNeeded, isLastCandidate] of [
     );
   });
 }
+
+const [TWO, MANY] = [{ 'num-slaves': '2' }, { 'num-slaves': '65' }];
+const IDLE = { name: 'idle', ip: SECOND, 'num-slaves': '0' };
+
+for (const [situation, masters, replicas, expected, isPermissionMissing] of [
+  ['may not list them', [TWO], 'denied', /SENTINEL REPLICAS with NOPERM/, true],
+  ['may not list those of several masters', [IDLE, TWO], 'denied', /NOPERM/, true],
+  ['remembers too many', [MANY], [{}, {}], /more than 64 replicas/, undefined],
+  ['disconnects during the count', [IDLE, TWO], 'disconnected', /has not answered/, undefined],
+  ['lists them', [TWO], [{}, {}], null, undefined],
+  ['may not list the only one', [{}], 'denied', null, undefined],
+  ['remembers too many for another master', [{ ...IDLE, ...MANY }, TWO], [{}, {}], null, undefined],
+] as const) {
+  test(`the other replicas are ${expected ? 'unknown' : 'known'} if the sentinel ${situation}`, async (t) => {
+    const port = await serveSentinel(t, masters, replicas);
+    const status = await queryPod(t, port, formatReplicaInfo(FIRST));
+    assert.match(status.unreadStopRisk ?? '', expected ?? /^$/);
+    assert.deepEqual(
+      [status.state, status.replication?.role, status.isPermissionMissing],
+      ['serving', 'replica', isPermissionMissing],
+    );
+  });
+}
+
+test('the stop of a master does not depend on the list of its replicas', async (t) => {
+  const port = await serveSentinel(t, [TWO], 'denied');
+  const { replication, unreadStopRisk } = await queryPod(t, port, 'role:master\r\n');
+  assert.deepEqual([replication?.role, unreadStopRisk], ['primary', undefined]);
+});

@@ -91,6 +91,20 @@ test('a second master hides no risk in the stop of a replica', { skip }, async (
   await waitForResponse(other, STOP, NOT_SAFE, /min-replicas-to-write/);
 });
 
+test('the stop of a replica is not safe while the replicas may not be listed', {
+  skip,
+}, async (t) => {
+  const ensemble = await startSentinels(t);
+  const [, , replica] = ensemble.members;
+  await startSidecars(ensemble);
+  await waitForResponse(replica, STOP, SAFE);
+  await waitForReply(replica.sentinel, 'ACL SETUSER default -sentinel|replicas', /OK/);
+  await waitForResponse(replica, STOP, NOT_SAFE, /rejected SENTINEL REPLICAS with NOPERM/);
+  await waitForResponse(replica, '/readyz', /200$/);
+  await waitForReply(replica.sentinel, 'ACL SETUSER default +sentinel|replicas', /OK/);
+  await waitForResponse(replica, STOP, SAFE);
+});
+
 test('rollout prints the failover for a master whose sentinel is dead', { skip }, async (t) => {
   const ensemble = await startSentinels(t);
   await ensemble.sentinels[0]?.stop();
