@@ -67,8 +67,15 @@ export function groupByRemoteAddress(rows: readonly Socket[]): Map<Address, Sock
   return groups;
 }
 
+/**
+ * Of two sockets in the same state, the one that has received data more recently is healthier. After a network
+ * partition, Envoy keeps the upstream socket of a closed connection established beside that of its replacement.
+ */
 export function compareSocketsByHealth(a: Socket, b: Socket): number {
-  return WORST_FIRST.indexOf(getLinkState(a)) - WORST_FIRST.indexOf(getLinkState(b));
+  return (
+    WORST_FIRST.indexOf(getLinkState(a)) - WORST_FIRST.indexOf(getLinkState(b)) ||
+    (b.tcpInfo?.lastHeardMs ?? 0) - (a.tcpInfo?.lastHeardMs ?? 0)
+  );
 }
 
 /** The TCP states in which the peer's FIN has arrived. */

@@ -248,6 +248,24 @@ test('several links to one peer each get an upstream socket, the healthiest firs
   ]);
 });
 
+test('an upstream socket that outlives its connection does not stand for the new one', () => {
+  const stale = row(`${POD}:42832`, `${PEER}:2888`, PROXY);
+  const current = createOutboundSockets(PEER, 2888, 43_502);
+  for (const rows of [
+    [stale, ...current],
+    [...current, stale],
+  ]) {
+    const table = withTcpInfo(buildTable([...SIDECAR, ...rows]), ({ local }) => ({
+      lastHeardMs: local.port === stale.local.port ? 11_216 : 212,
+    }));
+    const { links } = extractSockets(table);
+    assert.deepEqual(
+      links.map((link) => link.rows.map(({ local }) => local.port)),
+      [[43_502, 43_503]],
+    );
+  }
+});
+
 test('a socket to a ClusterIP is merged with the proxy socket to the backing pod', () => {
   const [own, capture, beyond] = createOutboundSockets('10.255.0.1', 2888, 40_000);
   assert.ok(own && capture && beyond);
