@@ -39,10 +39,10 @@ export function getPeerStatusFromConnections(
 ): PeerStatus {
   const { history } = input;
   // If the local server is hung, unread data on one connection marks the whole peer as stalled. The
-  // peer's other connections look healthy only because they carry no data.
+  // peer's other connections look healthy only because they carry no data. Such connections also exist in
+  // systems that normally have one per peer, if two members have dialed each other at the same time.
   const isBlockedByHang =
     history.isServerHung &&
-    (getConnectionsPerMemberPair(spec)?.usual ?? 1) > 1 &&
     links.some((link) => link.state !== 'closing' && hasStuckReceiveQueue(link, history));
   if (isBlockedByHang) return 'stalled';
   const stalled = new Set(

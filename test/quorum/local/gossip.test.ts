@@ -3,7 +3,8 @@ import { test } from 'node:test';
 import type { DnsAnswer } from '../../../src/model/names.ts';
 import { createServerStatus } from '../../../src/model/server-status.ts';
 import { cassandra } from '../../../src/profiles/cassandra.ts';
-import { listens, PEERS, POD, row, unanswered } from '../../links/rows.ts';
+import { hazelcast } from '../../../src/profiles/hazelcast.ts';
+import { APP, listens, PEERS, POD, row, unanswered } from '../../links/rows.ts';
 import { answered } from '../../report/captured-ensemble.ts';
 import { peers } from '../asked-evidence.ts';
 import { published } from '../observation.ts';
@@ -49,6 +50,24 @@ test('a new sidecar confirms no vote until it has seen a waiting queue shrink', 
   assert.equal(scans.scan(3_000, withQueue(2)).quorum.evidence, 'sockets');
   assert.equal(scans.scan(4_000, withQueue(5)).quorum.evidence, 'sockets');
 });
+
+for (const [situation, unreadBytes, isReady] of [
+  ['hung', 880, false],
+  ['working', 0, true],
+] as const) {
+  test(`a ${situation} member with a second, idle connection to its peer is ${isReady ? 'ready' : 'unready'}`, () => {
+    const scans = startScans({ profile: hazelcast, ensemble: listByAddress(POD, PEER) });
+    const withUnread = (rxQueueBytes: number) => [
+      listens('*:5701'),
+      row(`${POD}:48131`, `${PEER}:5701`),
+      row(`${POD}:5701`, `${PEER}:51765`, APP, { rxQueueBytes }),
+    ];
+    for (const atMs of [0, 1_000]) scans.scan(atMs, withUnread(0));
+    assert.equal(scans.scan(10_000, withUnread(0)).ready, true);
+    for (let atMs = 11_000; atMs < 25_000; atMs += 1_000) scans.scan(atMs, withUnread(unreadBytes));
+    assert.equal(scans.scan(25_000, withUnread(unreadBytes)).ready, isReady);
+  });
+}
 
 test('a restarted server counts as the first node again', () => {
   const scans = startPair();
