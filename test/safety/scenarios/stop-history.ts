@@ -26,7 +26,7 @@ import {
 } from './outcome.ts';
 import { createSidecarFleet, type RunningSidecar } from './sidecars.ts';
 import { describeSidecars, generateStopPlan, type PlannedAction } from './stop-plan.ts';
-import { describeUnreadableEvidence } from './unreadable-evidence.ts';
+import { describeUnreadableEvidence, getLatestRetryMs } from './unreadable-evidence.ts';
 
 const HOOK_WAIT_MS = 60_000;
 /** The history continues this long after the last request, to cover the replacement of the pod. */
@@ -219,9 +219,8 @@ export async function runStopHistory(
       world.faults.map(({ sinceMs }) => sinceMs),
     ].join(';');
     if (state !== lastState) noteChange();
-    // A sidecar repeats a rejected request less often the longer the rejection has lasted.
     if (plan.unreadable !== null && isAnyEvidenceUnreadable(world))
-      noteChange(world.nowMs + (world.nowMs - plan.unreadable.sinceMs) / 2);
+      noteChange(getLatestRetryMs(world, plan.unreadable));
     lastState = state;
   }
 

@@ -48,6 +48,24 @@ function drawFailure(random: Random, source: EvidenceSource): UnreadableEvidence
   ] as const);
 }
 
+/** When a sidecar repeats its request to a server that has never understood it: five times in the first hour (SECURITY.md). */
+const RETRIES_AFTER_MS = [1_000, 6_000, 66_000, 966_000];
+
+/**
+ * Returns the time by which every sidecar has repeated a request that fails now. It does so less often the
+ * longer the failure has lasted, and rarely if its server has started during the failure.
+ */
+export function getLatestRetryMs(world: World, unreadable: UnreadableEvidence): number {
+  const { nowMs } = world;
+  const { source, memberIds, sinceMs } = unreadable;
+  const retriesMs = listLocalMembers(world).flatMap(({ id, server }) => {
+    if (source !== 'status' || !memberIds.includes(id)) return [];
+    if (server === null || server.startedMs < sinceMs) return [];
+    return RETRIES_AFTER_MS.map((ms) => server.startedMs + ms).find((ms) => ms > nowMs) ?? [];
+  });
+  return Math.max(nowMs + (nowMs - sinceMs) / 2, ...retriesMs);
+}
+
 export function describeUnreadableEvidence(world: World): string {
   const { unreadable } = world;
   if (unreadable === null) return 'all evidence is readable';
