@@ -39,10 +39,13 @@ export function getPeerStatusFromConnections(
 ): PeerStatus {
   const { history } = input;
   // If the local server is hung, unread data on one connection marks the whole peer as stalled. The
-  // peer's other connections look healthy only because they carry no data. Such connections also exist in
-  // systems that normally have one per peer, if two members have dialed each other at the same time.
+  // peer's other connections look healthy only because they carry no data. Two members that can dial
+  // each other may do so at the same time, and then keep a second connection.
+  const mayHaveIdleLinks =
+    spec.links.kind === 'pairwise' || (getConnectionsPerMemberPair(spec)?.usual ?? 1) > 1;
   const isBlockedByHang =
     history.isServerHung &&
+    mayHaveIdleLinks &&
     links.some((link) => link.state !== 'closing' && hasStuckReceiveQueue(link, history));
   if (isBlockedByHang) return 'stalled';
   const stalled = new Set(
