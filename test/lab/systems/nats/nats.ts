@@ -27,9 +27,7 @@ export async function buildNats({
   credentials,
   hasSmallVolume,
 }: NatsOptions = {}): Promise<System> {
-  const healthArguments = credentials
-    ? ['--cacert', credentials.ca, 'https://127.0.0.1:8222/healthz']
-    : ['http://127.0.0.1:8222/healthz'];
+  const healthArguments = buildMonitoringArguments('/healthz', credentials);
   const program = join(getWorkspace().directory, 'nats-server');
   const flags = ['-o', program, '-trimpath', '-buildvcs=false'];
   await runDownload('go', ['build', '-C', import.meta.dirname, ...flags, MODULE]);
@@ -76,26 +74,32 @@ export async function fillVolume(place: Place): Promise<void> {
   });
 }
 
-/** Returns the index of a server that is not the meta leader. The probe does not know NATS roles. */
-export async function findMetaFollower(
+/** Returns the index of the meta leader. The probe does not know NATS roles. */
+export async function findMetaLeader(
   places: readonly Place[],
-  { ca }: Credentials,
+  credentials?: Credentials,
 ): Promise<number> {
   const [first] = places;
   assert.ok(first);
-  const response = await runInPod(first, [
-    'curl',
-    '--silent',
-    '--cacert',
-    ca,
-    'https://127.0.0.1:8222/jsz',
-  ]);
+  const request = buildMonitoringArguments('/jsz', credentials);
+  const response = await runInPod(first, ['curl', '--silent', ...request]);
   const { leader } = JSON.parse(response ?? '').meta_cluster;
-  assert.ok(
-    places.some(({ pod }) => pod.name === leader),
-    `unknown meta leader ${leader}`,
-  );
-  return places.findIndex(({ pod }) => pod.name !== leader);
+  const index = places.findIndex(({ pod }) => pod.name === leader);
+  assert.ok(index >= 0, `unknown meta leader ${leader}`);
+  return index;
+}
+
+export async function findMetaFollower(
+  places: readonly Place[],
+  credentials?: Credentials,
+): Promise<number> {
+  return ((await findMetaLeader(places, credentials)) + 1) % places.length;
+}
+
+function buildMonitoringArguments(path: string, credentials?: Credentials): string[] {
+  return credentials
+    ? ['--cacert', credentials.ca, `https://127.0.0.1:8222${path}`]
+    : [`http://127.0.0.1:8222${path}`];
 }
 
 function getStoreDirectory(directory: string): string {
