@@ -72,7 +72,10 @@ interface OptionDetails {
   readonly default?: string;
   /** The single-letter alias. */
   readonly short?: string;
-  /** Whether the flag may occur several times. `listRepeatedValues` returns its values. */
+  /**
+   * Whether the flag may occur several times, for example because a message says to add it to a command that may
+   * already have it. Lists are merged, and `listRepeatedValues` returns the values of a scalar.
+   */
   readonly isRepeatable?: boolean;
 }
 
@@ -226,6 +229,7 @@ export const POD_OPTIONS = {
     helpByCommand: { scan: 'If the input is saved data, they are read from the sockets.' },
   }),
   ports: defineOption('ports', portOverrideOptionType, {
+    isRepeatable: true,
     help: 'Override the default ports of the monitored server, for example client=2281,quorum=2889.',
   }),
   mesh: defineOption(
@@ -454,6 +458,7 @@ export const ROLLOUT_OPTIONS = {
     help: 'Neither replace these pods nor wait for them, for example because their node is gone. The other members must keep the quorum without them.',
   }),
   acceptRisk: defineOption('accept-risk', createEnumListOptionType(ROLLOUT_RISKS, 'CODE[,CODE]'), {
+    isRepeatable: true,
     help: 'Continue despite the refusal with this code, for example because the new template is the remedy. All other checks still apply.',
   }),
   mayStop: defineOption('may-stop', podOptionType, {
@@ -508,6 +513,7 @@ export const INJECT_OPTIONS = {
     },
   ),
   ports: defineOption('ports', portOverrideOptionType, {
+    isRepeatable: true,
     help: "The server's ports, such as client=2281,quorum=2889. Set this if the server uses non-default ports that cannot be read from the manifest.",
   }),
   members: defineOption('members', HOSTS, {

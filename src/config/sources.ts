@@ -237,13 +237,19 @@ export function parseCommandLine(args: readonly string[], knownCommand?: Command
     if (earlier !== undefined && !option.isRepeatable)
       throw new UsageError(`${where} is specified more than once; remove the duplicate`);
     const value = readOptionValue(option, token);
-    const text = earlier === undefined ? value : earlier.text + REPEAT_SEPARATOR + value;
+    const text = earlier === undefined ? value : appendValue(option, earlier.text, value);
     given.set(option.name, { text, source: 'flag', where });
     const next = tokens[index + 1];
     if (next?.kind === 'positional' && next.value !== command && isListEntry(option, next.value))
       splitList ??= { option, value, nextEntry: next.value };
   }
   return { command, given, positionals, infoFlag, splitList };
+}
+
+function appendValue({ type }: Option, earlier: string, value: string): string {
+  return type.shape === 'scalar'
+    ? earlier + REPEAT_SEPARATOR + value
+    : [...new Set(`${earlier},${value}`.split(','))].join(',');
 }
 
 function isListEntry({ type }: Option, text: string): boolean {

@@ -105,3 +105,18 @@ test('a configuration file may end with a separator and use either spelling of a
       expected,
     );
 });
+
+test('a flag that a message offers can be added to a command that already has it', async () => {
+  const read = (flags: string) => readRolloutArguments(['statefulset/db', ...flags.split(' ')]);
+  const repeated = await read(
+    '--accept-risk=data-copy-missing --ports=sentinel=26380 --accept-risk=status-unreadable,data-copy-missing --ports redis=6380',
+  );
+  assert.deepEqual(repeated.acceptedRisks, ['data-copy-missing', 'status-unreadable']);
+  assert.deepEqual(
+    repeated,
+    await read(
+      '--accept-risk=data-copy-missing,status-unreadable --ports=sentinel=26380,redis=6380',
+    ),
+  );
+  await assert.rejects(read('--ports=redis=6379 --ports=redis=6380'), /"redis" is specified twice/);
+});
