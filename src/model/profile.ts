@@ -44,6 +44,11 @@ export function getConnectionsPerMemberPair({ links }: PortSpec): PairLinks | nu
   return 'perPair' in links ? links.perPair : null;
 }
 
+/** Whether the followers fetch the log from the leader, so that only the leader knows how far behind they are. */
+export function doFollowersFetch(rule: QuorumRule): boolean {
+  return rule.kind === 'star' && rule.dials === 'followers';
+}
+
 /**
  * Whether the system needs a majority. If it does not, both sides of a network partition keep
  * serving.

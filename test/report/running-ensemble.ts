@@ -140,6 +140,7 @@ export function startEnsemble(
         configuredSize: null,
         outForMs: null,
         wasInQuorum: true,
+        wasRecentlyAbsent: false,
         stalledForMs: null,
         stopping: [],
         role: own.role,

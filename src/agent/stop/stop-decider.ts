@@ -21,11 +21,7 @@ import type { DnsCheck } from './dns-check.ts';
 import type { ElectionPortCheck } from './election-check.ts';
 import { trackRejoinedVoters, trackVotersMissedByPeers } from './rejoined-voters.ts';
 import { collectStopEvidence, haveVotersResponded } from './stop-evidence.ts';
-import {
-  trackComparisonHistory,
-  trackStalledConnections,
-  trackTimeWithoutVote,
-} from './stop-history.ts';
+import { trackComparisonHistory, trackOwnVote, trackStalledConnections } from './stop-history.ts';
 import { trackStoppingPeers } from './stopping-peers.ts';
 
 /** The peers are polled every second. Results of this age mean that the polling itself fails. */
@@ -68,7 +64,7 @@ export function createStopDecider(dependencies: StopDeciderDependencies): StopDe
   const listRejoined = trackRejoinedVoters(dependencies);
   const listMissedByPeers = trackVotersMissedByPeers(dependencies);
   const readComparisonHistory = trackComparisonHistory(dependencies);
-  const measureTimeWithoutVoteMs = trackTimeWithoutVote(dependencies, mayStillVote);
+  const ownVote = trackOwnVote(dependencies, mayStillVote);
   const measureStallMs = trackStalledConnections(dependencies, profile);
   const listStopping = trackStoppingPeers(dependencies);
   let firstReportMs: number | null = null;
@@ -140,8 +136,9 @@ export function createStopDecider(dependencies: StopDeciderDependencies): StopDe
       }),
       name: own.member.name,
       configuredSize: own.quorum.configuredSize ?? null,
-      outForMs: outForMs && Math.min(outForMs, measureTimeWithoutVoteMs()),
+      outForMs: outForMs && Math.min(outForMs, ownVote.measureTimeWithoutVoteMs()),
       wasInQuorum,
+      wasRecentlyAbsent: ownVote.wasRecentlyAbsent(),
       stalledForMs: measureStallMs(),
       stopping: listStopping(rounds !== null || own.stopping?.state === 'held'),
       rounds: queries.peers ? rounds : null,

@@ -82,23 +82,35 @@ function trackServingPeers({ onReport, clock, asked }: TrackerDependencies): () 
     [...servingSinceMs.values()].some((ms) => ms !== null && clock() - ms < COMPARISON_MS);
 }
 
-/** Returns a function that gives the milliseconds since a quorum could last have relied on the local server. */
-export function trackTimeWithoutVote(
+interface OwnVoteHistory {
+  /** Returns the milliseconds since a quorum could last have relied on the local server. */
+  measureTimeWithoutVoteMs(): number;
+  /** Returns true if the local server was known to have no vote only moments ago. */
+  wasRecentlyAbsent(): boolean;
+}
+
+export function trackOwnVote(
   { onReport, clock, asked }: TrackerDependencies,
   mayStillVote: (report: Report) => boolean,
-): () => number {
+): OwnVoteHistory {
   let possibleVoteMs = clock();
+  let absentMs = Number.NEGATIVE_INFINITY;
   let respondingPeers = 0;
   onReport((report) => {
     const responding = listPeerReports(asked()).length;
     const showsQuorum = isLeaderOrLearner(report.role) || report.ensemble.spare !== null;
     // The peers may have had a quorum while this sidecar could not reach them.
     const hasPeerReturned = responding > respondingPeers;
-    if (showsQuorum || hasPeerReturned || (report.inQuorum === false && mayStillVote(report)))
-      possibleVoteMs = clock();
+    const isOut = report.inQuorum === false;
+    const isAbsent = isOut && !mayStillVote(report);
+    if (showsQuorum || hasPeerReturned || (isOut && !isAbsent)) possibleVoteMs = clock();
+    if (isAbsent) absentMs = clock();
     respondingPeers = responding;
   });
-  return () => clock() - possibleVoteMs;
+  return {
+    measureTimeWithoutVoteMs: () => clock() - possibleVoteMs,
+    wasRecentlyAbsent: () => clock() - absentMs < SETTLE_MS,
+  };
 }
 
 /** Returns a function that gives the milliseconds for which the quorum port has had a stalled connection, or null. */

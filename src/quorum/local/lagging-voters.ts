@@ -3,6 +3,7 @@
  * peers the status `syncing`, and their own sidecars read that status from the leader's report.
  */
 import { getFirstDnsLabel } from '../../model/member-names.ts';
+import { doFollowersFetch } from '../../model/profile.ts';
 import type { PeerReport } from '../../model/report.ts';
 import type { Address } from '../../model/socket.ts';
 import type { QuorumEvaluationInput } from '../input.ts';
@@ -32,8 +33,7 @@ export function isSyncingAccordingToLeader(input: QuorumEvaluationInput): boolea
  */
 export function isAwaitingLeaderReport(input: QuorumEvaluationInput): boolean {
   const { settings, observation } = input;
-  const { quorum } = settings.profile;
-  const fetches = quorum.kind === 'star' && quorum.dials === 'followers';
+  const fetches = doFollowersFetch(settings.profile.quorum);
   return fetches && observation.asked.peers !== null && !hasStatusInLeaderReport(input, 'linked');
 }
 

@@ -3,7 +3,7 @@
  * list has, and missing evidence only ever makes one of them unknown. The preStop hook and `rollout`
  * both use this list, and differ only in what they do if a check has not passed.
  */
-import { holdsShards, needsMajority } from '../../model/profile.ts';
+import { doFollowersFetch, holdsShards, needsMajority } from '../../model/profile.ts';
 import {
   type CheckOutcome,
   failCheck,
@@ -47,7 +47,7 @@ const CHECKS: Checks = [
   ['election', checkElection],
   ['dns', checkDns],
   ['mesh', checkMesh],
-  ['confirmed-votes', checkConfirmedVotes],
+  ['confirmed-votes', (stop) => checkFollowersByLeader(stop, checkConfirmedVotes(stop))],
 ];
 
 interface StopCircumstances {
@@ -161,4 +161,17 @@ function checkConfirmedVotes(stop: Stop): CheckOutcome {
   }
   const names = onlyConnected.length > 0 ? formatMemberNames(facts, onlyConnected) : 'some voters';
   return leaveCheckUnknown('not-covered', `only connections show the state of ${names}`);
+}
+
+/** A follower that fetches the log names its leader even while it is far behind, so only the leader's server can confirm its vote. */
+function checkFollowersByLeader({ facts }: Stop, ownEvidence: CheckOutcome): CheckOutcome {
+  if (!doFollowersFetch(facts.rule) || ownEvidence.kind === 'pending') return ownEvidence;
+  const leaders = facts.members.filter(({ isLeader }) => isLeader);
+  if (leaders.some(({ confirmation }) => confirmation === 'own')) return ownEvidence;
+  const subject = "only the leader's status shows whether the other voters have caught up";
+  if (leaders.some(({ confirmation }) => confirmation !== 'not-asked')) {
+    const reason = `${subject}, and the status of ${formatMemberNames(facts, leaders)} cannot be read`;
+    return leaveCheckUnknown('pending', reason, 'status-unreadable');
+  }
+  return ownEvidence.kind === 'passed' ? leaveCheckUnknown('not-covered', subject) : ownEvidence;
 }

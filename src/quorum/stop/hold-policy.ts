@@ -50,6 +50,8 @@ export interface StopDecisionInput {
   readonly outForMs: number | null;
   /** True if this sidecar has seen its member in a quorum, or with a stalled connection to a leader. */
   readonly wasInQuorum: boolean;
+  /** True if the member was known to have no vote only moments ago. */
+  readonly wasRecentlyAbsent: boolean;
   /** How long a connection on the quorum port has been stalled, or null if none is. */
   readonly stalledForMs: number | null;
   readonly stopping: readonly StoppingPeer[];
@@ -113,12 +115,23 @@ export function decideIfServerMayStop(input: StopDecisionInput): StopDecision {
     const reason = 'quorum-probe is still checking whether other members are also stopping';
     return holdToObserve(reason, checks);
   }
+  if (blocking.length === 0 && mayBeJoining(request))
+    return holdToObserve('the server may be about to join the cluster', checks);
   const released = blocking.length === 0 ? allowStop(checks) : releaseFailedMember(request);
   if (released !== null && !isDataAtRisk) return { kind: 'allowed', ...released, checks };
   const failed = blocking.filter(({ kind }) => kind === 'failed');
   const first = ahead.at(-1);
   const reason = `${joinReasons(failed.length > 0 ? failed : blocking)}${first === undefined ? '' : `; ${first.pod} stops first`}`;
   return { kind: 'held', reason, release: null, checks };
+}
+
+/**
+ * No check waits for the status of a server that does not work. One whose connections have only just appeared
+ * may work already, because a connection counts only from its second scan.
+ */
+function mayBeJoining({ facts, self, wasRecentlyAbsent }: HoldRequest): boolean {
+  const isUnconfirmed = self?.vote === 'guessed' && self.confirmation === 'none';
+  return facts.requirements.needsOwnStatus && isUnconfirmed && wasRecentlyAbsent;
 }
 
 /** Holds a stop until the sidecar has seen enough of the ensemble. */

@@ -3,6 +3,8 @@ import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { formatStopAnswer } from '../../../src/http/stop-allowed.ts';
 import type { ShutdownRequestState } from '../../../src/model/vocabulary.ts';
+import { consul } from '../../../src/profiles/consul.ts';
+import { kafkaKraft } from '../../../src/profiles/kafka-kraft.ts';
 import { redisSentinel } from '../../../src/profiles/redis-sentinel.ts';
 import { zookeeper } from '../../../src/profiles/zookeeper.ts';
 import type { MemberFacts } from '../../../src/quorum/ensemble/member-facts.ts';
@@ -28,6 +30,7 @@ function assess(scenario: Scenario, self: number, changes: Partial<StopDecisionI
     configuredSize: null,
     outForMs: null,
     wasInQuorum: false,
+    wasRecentlyAbsent: false,
     stalledForMs: null,
     stopping: [],
     role: 'learner',
@@ -183,6 +186,34 @@ test("a stop waits for the member's own server only if its status can show a ris
     const evidence = changeEvidence(simulate(scenario)(1).evidence, [1], changes);
     assert.equal(decide(scenario, 1, { evidence }), expected);
   }
+});
+
+test('a server that may be joining is held for moments, but one that stays out is not', () => {
+  const scenario = { ...THREE, profile: redisSentinel };
+  const { model, evidence: all } = simulate(scenario)(1);
+  const reported = changeMembers(model, (one) =>
+    one.name === toAddress(1) ? { ...one, vote: 'guessed', serving: false } : one,
+  );
+  const evidence = changeEvidence(all, [1], { voteEvidence: 'none', status: null });
+  assert.deepEqual(
+    [true, false].map((wasRecentlyAbsent) =>
+      decide(scenario, 1, { reported, evidence, wasRecentlyAbsent }),
+    ),
+    ['held', 'allowed'],
+  );
+});
+
+test("followers that fetch the log count only if their leader's status can be read", () => {
+  const { model, evidence } = simulate(FIVE)(1);
+  const check = (rule: EnsembleFacts['rule'], voteEvidence: MemberEvidence['voteEvidence']) =>
+    assess(FIVE, 1, {
+      reported: { ...model, rule },
+      evidence: changeEvidence(evidence, [0], { voteEvidence }),
+    }).checks.find(({ name }) => name === 'confirmed-votes')?.kind;
+  assert.equal(check(kafkaKraft.quorum, 'server'), 'passed');
+  assert.equal(check(kafkaKraft.quorum, 'unanswered'), 'pending');
+  assert.equal(check(kafkaKraft.quorum, 'unavailable'), 'not-covered');
+  assert.equal(check(consul.quorum, 'unanswered'), 'passed');
 });
 
 test('voters without names never make a stop safe', () => {
