@@ -44,7 +44,7 @@ export function getConnectionsPerMemberPair({ links }: PortSpec): PairLinks | nu
   return 'perPair' in links ? links.perPair : null;
 }
 
-/** Whether the followers fetch the log from the leader, so that only the leader knows how far behind they are. */
+/** Whether the followers connect to the leader and pull the replicated log. Only the leader then knows their lag. */
 export function doFollowersFetch(rule: QuorumRule): boolean {
   return rule.kind === 'star' && rule.dials === 'followers';
 }

@@ -140,7 +140,7 @@ export function startEnsemble(
         configuredSize: null,
         outForMs: null,
         wasInQuorum: true,
-        wasRecentlyAbsent: false,
+        hadNoVoteRecently: false,
         stalledForMs: null,
         stopping: [],
         role: own.role,

@@ -138,7 +138,7 @@ export function createStopDecider(dependencies: StopDeciderDependencies): StopDe
       configuredSize: own.quorum.configuredSize ?? null,
       outForMs: outForMs && Math.min(outForMs, ownVote.measureTimeWithoutVoteMs()),
       wasInQuorum,
-      wasRecentlyAbsent: ownVote.wasRecentlyAbsent(),
+      hadNoVoteRecently: ownVote.hadNoVoteRecently(),
       stalledForMs: measureStallMs(),
       stopping: listStopping(rounds !== null || own.stopping?.state === 'held'),
       rounds: queries.peers ? rounds : null,

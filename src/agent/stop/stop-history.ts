@@ -83,10 +83,10 @@ function trackServingPeers({ onReport, clock, asked }: TrackerDependencies): () 
 }
 
 interface OwnVoteHistory {
-  /** Returns the milliseconds since a quorum could last have relied on the local server. */
+  /** Returns for how many milliseconds no quorum can have depended on the local server's vote. */
   measureTimeWithoutVoteMs(): number;
-  /** Returns true if the local server was known to have no vote only moments ago. */
-  wasRecentlyAbsent(): boolean;
+  /** Returns true if a report of the last `SETTLE_MS` showed the local server stopped or certainly outside the cluster. */
+  hadNoVoteRecently(): boolean;
 }
 
 export function trackOwnVote(
@@ -94,7 +94,7 @@ export function trackOwnVote(
   mayStillVote: (report: Report) => boolean,
 ): OwnVoteHistory {
   let possibleVoteMs = clock();
-  let absentMs = Number.NEGATIVE_INFINITY;
+  let noVoteMs = Number.NEGATIVE_INFINITY;
   let respondingPeers = 0;
   onReport((report) => {
     const responding = listPeerReports(asked()).length;
@@ -102,14 +102,14 @@ export function trackOwnVote(
     // The peers may have had a quorum while this sidecar could not reach them.
     const hasPeerReturned = responding > respondingPeers;
     const isOut = report.inQuorum === false;
-    const isAbsent = isOut && !mayStillVote(report);
-    if (showsQuorum || hasPeerReturned || (isOut && !isAbsent)) possibleVoteMs = clock();
-    if (isAbsent) absentMs = clock();
+    const hasNoVote = isOut && !mayStillVote(report);
+    if (showsQuorum || hasPeerReturned || (isOut && !hasNoVote)) possibleVoteMs = clock();
+    if (hasNoVote) noVoteMs = clock();
     respondingPeers = responding;
   });
   return {
     measureTimeWithoutVoteMs: () => clock() - possibleVoteMs,
-    wasRecentlyAbsent: () => clock() - absentMs < SETTLE_MS,
+    hadNoVoteRecently: () => clock() - noVoteMs < SETTLE_MS,
   };
 }
 

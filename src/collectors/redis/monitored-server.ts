@@ -12,7 +12,7 @@ export interface ReplicaCounts {
   readonly working: number;
   /** The working replicas whose `replica-priority` is not 0. Null without a reply to `SENTINEL REPLICAS`. */
   readonly candidates: number | null;
-  /** Says why the replicas could not be listed. `working` then includes the dead ones. */
+  /** Why `SENTINEL REPLICAS` gave no list. `working` is then only an upper bound, because it includes dead replicas. */
   readonly gap?: Pick<ServerStatus, 'unreadStopRisk' | 'isPermissionMissing'>;
 }
 

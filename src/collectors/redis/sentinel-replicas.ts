@@ -89,7 +89,7 @@ export function createReplicaSurvey(clock: () => number): ReplicaSurvey {
       const counts: ReplicaCounts[] = [];
       for (const master of named.length > 0 ? named : masters)
         counts.push(
-          // The caller is querying the Redis server, whose status must not show a failure of the sentinel.
+          // This runs during the query of the Redis server, so an uncaught error would be blamed on that server.
           await count(send, master).catch(() =>
             describeUnlisted(master, 'the sentinel has not answered SENTINEL REPLICAS'),
           ),

@@ -39,8 +39,8 @@ export function getPeerStatusFromConnections(
 ): PeerStatus {
   const { history } = input;
   // If the local server is hung, unread data on one connection marks the whole peer as stalled. The
-  // peer's other connections look healthy only because they carry no data. Two members that can dial
-  // each other may do so at the same time, and then keep a second connection.
+  // peer's other connections look healthy only because they carry no data. If either member of a pair
+  // may open the connection (`pairwise`), both may do so at once, which leaves an idle second one.
   const mayHaveIdleLinks =
     spec.links.kind === 'pairwise' || (getConnectionsPerMemberPair(spec)?.usual ?? 1) > 1;
   const isBlockedByHang =

@@ -163,7 +163,11 @@ function checkConfirmedVotes(stop: Stop): CheckOutcome {
   return leaveCheckUnknown('not-covered', `only connections show the state of ${names}`);
 }
 
-/** A follower that fetches the log names its leader even while it is far behind, so only the leader's server can confirm its vote. */
+/**
+ * Requires a readable status of the leader if the followers pull the log from it. Such a follower reports itself
+ * as healthy even while it is too far behind to acknowledge writes, and only the leader's status shows that lag.
+ * `ownEvidence` is the outcome that the followers' own reports give.
+ */
 function checkFollowersByLeader({ facts }: Stop, ownEvidence: CheckOutcome): CheckOutcome {
   if (!doFollowersFetch(facts.rule) || ownEvidence.kind === 'pending') return ownEvidence;
   const leaders = facts.members.filter(({ isLeader }) => isLeader);

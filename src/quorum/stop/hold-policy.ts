@@ -50,8 +50,8 @@ export interface StopDecisionInput {
   readonly outForMs: number | null;
   /** True if this sidecar has seen its member in a quorum, or with a stalled connection to a leader. */
   readonly wasInQuorum: boolean;
-  /** True if the member was known to have no vote only moments ago. */
-  readonly wasRecentlyAbsent: boolean;
+  /** True if a report of the last `SETTLE_MS` showed the server stopped or certainly outside the cluster. */
+  readonly hadNoVoteRecently: boolean;
   /** How long a connection on the quorum port has been stalled, or null if none is. */
   readonly stalledForMs: number | null;
   readonly stopping: readonly StoppingPeer[];
@@ -126,12 +126,13 @@ export function decideIfServerMayStop(input: StopDecisionInput): StopDecision {
 }
 
 /**
- * No check waits for the status of a server that does not work. One whose connections have only just appeared
- * may work already, because a connection counts only from its second scan.
+ * Returns true if the server has just connected to its peers but is not reported as working yet, because a new
+ * connection counts only from its second scan. The checks would take it for a failed server, and would allow the
+ * stop without asking it whether the cluster needs its data.
  */
-function mayBeJoining({ facts, self, wasRecentlyAbsent }: HoldRequest): boolean {
+function mayBeJoining({ facts, self, hadNoVoteRecently }: HoldRequest): boolean {
   const isUnconfirmed = self?.vote === 'guessed' && self.confirmation === 'none';
-  return facts.requirements.needsOwnStatus && isUnconfirmed && wasRecentlyAbsent;
+  return facts.requirements.needsOwnStatus && isUnconfirmed && hadNoVoteRecently;
 }
 
 /** Holds a stop until the sidecar has seen enough of the ensemble. */

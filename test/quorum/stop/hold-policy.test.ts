@@ -30,7 +30,7 @@ function assess(scenario: Scenario, self: number, changes: Partial<StopDecisionI
     configuredSize: null,
     outForMs: null,
     wasInQuorum: false,
-    wasRecentlyAbsent: false,
+    hadNoVoteRecently: false,
     stalledForMs: null,
     stopping: [],
     role: 'learner',
@@ -196,8 +196,8 @@ test('a server that may be joining is held for moments, but one that stays out i
   );
   const evidence = changeEvidence(all, [1], { voteEvidence: 'none', status: null });
   assert.deepEqual(
-    [true, false].map((wasRecentlyAbsent) =>
-      decide(scenario, 1, { reported, evidence, wasRecentlyAbsent }),
+    [true, false].map((hadNoVoteRecently) =>
+      decide(scenario, 1, { reported, evidence, hadNoVoteRecently }),
     ),
     ['held', 'allowed'],
   );
