@@ -171,9 +171,7 @@ function formatReplicaInfo(masterHost: string): string {
 /** Queries the sentinel on this port, beside a Redis server that answers every command with `info`. */
 async function queryPod(t: TestContext, port: number, info: string) {
   const dataServer = { host: TARGET.host, port: await serveRedis(t, () => info) };
-  const adapter = createSentinelAdapter();
-  t.after(() => adapter.close?.());
-  return (await adapter.query({ ...TARGET, port, dataServer })).status;
+  return queryStatus('redis-sentinel', port, { dataServer });
 }
 
 // The first master has one replica, and the second has the listed ones.
