@@ -9,11 +9,24 @@ import { getWorkspace } from './workspace.ts';
 /** Downloads the dependencies that the lab folder `home` declares into an empty directory. */
 export type Fetch = (home: string, directory: string) => Promise<unknown>;
 
+/** Cases of one file run side by side, and would otherwise download into the same directory. */
+const downloads = new Map<string, Promise<readonly string[]>>();
+
 /**
  * Downloads the dependencies of a folder below `systems/` into the user's cache once. Returns the
  * paths of readable copies of the files in its `checksums.txt`, and throws if a checksum differs.
  */
-export async function fetchPinnedFiles(
+export function fetchPinnedFiles(
+  folder: string,
+  version: string,
+  fetch: Fetch,
+): Promise<readonly string[]> {
+  return downloads.getOrInsertComputed(`${folder} ${version}`, () =>
+    downloadAndCopy(folder, version, fetch),
+  );
+}
+
+async function downloadAndCopy(
   folder: string,
   version: string,
   fetch: Fetch,
@@ -33,8 +46,7 @@ export async function fetchPinnedFiles(
   }
   // Servers run under a uid of their own, which may not enter the user's cache.
   const copy = join(getWorkspace().directory, release);
-  // `--update` leaves the files alone that another server of this test is running.
-  await run('cp', ['--recursive', '--update', '--no-target-directory', directory, copy]);
+  await run('cp', ['--recursive', '--no-target-directory', directory, copy]);
   return [...pinned.keys()].map((name) => join(copy, name));
 }
 
