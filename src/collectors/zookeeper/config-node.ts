@@ -134,7 +134,9 @@ export async function openSession(
       lastZxid = reply.readBigUInt64BE(ZXID_OFFSET);
     },
     async close() {
-      await send(encodeIntegers(++requestId, OP_CLOSE_SESSION)).catch(() => null);
+      // The server closes the connection after its reply. It logs a stack trace if the client does so first.
+      const request = prefixLength(encodeIntegers(++requestId, OP_CLOSE_SESSION));
+      await connection.request(request, (_, hasEnded) => hasEnded || undefined).catch(() => null);
       connection.close();
     },
   };

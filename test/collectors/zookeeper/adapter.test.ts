@@ -1,9 +1,14 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
+import type { Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { createZooKeeperAdapter } from '../../../src/collectors/zookeeper/adapter.ts';
-import { parseMembershipZnode } from '../../../src/collectors/zookeeper/config-node.ts';
+import {
+  openSession,
+  parseMembershipZnode,
+} from '../../../src/collectors/zookeeper/config-node.ts';
 import { queryStatus, serveTcp } from '../server/fake-servers.ts';
+import { OP_CLOSE_SESSION } from './fake-zookeeper.ts';
 
 const LEADER = readFileSync(new URL('../../fixtures/srvr/leader.txt', import.meta.url), 'utf8');
 const SERVERS = 'server.1=0.0.0.0:2888:3888:participant\nserver.2=zk-1:2888:3888:observer\n';
@@ -26,12 +31,13 @@ async function startServer(t: TestContext, config: string | null, limitsMs = [4_
       const greeting = Buffer.alloc(37);
       greeting.writeInt32BE(Math.min(Math.max(first.readInt32BE(16), minMs), maxMs), 4);
       socket.write(prefixLength(greeting));
-      return socket.on('data', (data) => {
+      return socket.on('data', (data: Buffer) => {
         if (data.includes('/zookeeper/config')) server.reads += 1;
         const node = prefixLength(Buffer.from(server.config ?? ''));
         const header = Buffer.alloc(16);
         header.writeInt32BE(server.errorCode, 12);
         socket.write(prefixLength(server.errorCode === 0 ? Buffer.concat([header, node]) : header));
+        if (data.readInt32BE(8) === OP_CLOSE_SESSION) socket.end();
       });
     });
   });
@@ -156,4 +162,24 @@ test("ClickHouse Keeper's variant of srvr is understood", async (t) => {
     (await respond('This instance is not currently serving requests')).state,
     'not-serving',
   );
+});
+
+test('a closed session leaves it to the server to close the connection', async (t) => {
+  const answered = Promise.withResolvers<Socket>();
+  const port = await serveTcp(t, (socket) =>
+    socket.on('data', (request: Buffer) => {
+      socket.write(prefixLength(Buffer.alloc(37)));
+      if (request.readInt32BE(8) === OP_CLOSE_SESSION) answered.resolve(socket);
+    }),
+  );
+  const target = { host: '127.0.0.1', port, timeoutMs: 30_000, maxBytes: 4_096 };
+  const closing = (await openSession(target, 4_000)).close();
+  const socket = await answered.promise;
+  // A whole exchange on another connection gives the client the time to read the reply.
+  const other = await openSession(target, 4_000);
+  await other.ping();
+  other.abandon();
+  assert.equal(socket.readableEnded || socket.destroyed, false);
+  socket.end();
+  await closing;
 });

@@ -3,7 +3,7 @@ import type { TestContext } from 'node:test';
 import { serveTcp } from '../server/fake-servers.ts';
 
 const OP_MULTI = 14;
-const OP_CLOSE_SESSION = -11;
+export const OP_CLOSE_SESSION = -11;
 const ERROR_SASL_REQUIRED = -124;
 
 const DEFAULTS = {
@@ -89,6 +89,7 @@ export async function startFakeZooKeeper(t: TestContext, settings: ZooKeeperSett
       if (server.requiresSasl) reply(socket, false, ERROR_SASL_REQUIRED);
       else
         reply(socket, type === OP_MULTI || (type === OP_CLOSE_SESSION && !server.hasLocalSessions));
+      if (type === OP_CLOSE_SESSION && (server.hasLocalSessions || !server.isStalled)) socket.end();
     });
   }
 

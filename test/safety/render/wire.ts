@@ -12,6 +12,7 @@ export interface WireResponse {
 }
 
 const GET_DATA_OPCODE = 4;
+const CLOSE_SESSION_OPCODE = -11;
 const CLOSED: WireResponse = { bytes: Buffer.alloc(0), closesConnection: true };
 
 /**
@@ -91,10 +92,11 @@ function encodeSessionResponse(
   request: Buffer,
 ): WireResponse | 'timeout' {
   const header = Buffer.alloc(16);
-  const isRead = request.readInt32BE(8) === GET_DATA_OPCODE;
+  const opcode = request.readInt32BE(8);
+  const isRead = opcode === GET_DATA_OPCODE;
   if (!isRead && !commitSession()) return 'timeout';
   const body = isRead ? Buffer.concat([header, prefixLength(Buffer.from(configNode))]) : header;
-  return { bytes: prefixLength(body), closesConnection: false };
+  return { bytes: prefixLength(body), closesConnection: opcode === CLOSE_SESSION_OPCODE };
 }
 
 function prefixLength(bytes: Buffer): Buffer {
