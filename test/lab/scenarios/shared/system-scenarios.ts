@@ -8,9 +8,9 @@ import { getMember, type Member } from '../../harness/members.ts';
 import { record, toSeconds } from '../../harness/results.ts';
 import { hasFinding } from '../../harness/watch.ts';
 
-/** Returns the index of a member whose loss causes no election. */
+/** Returns the index of a member whose loss causes no election. If all members connect to each other, only the status shows the leader. */
 export function findFollower({ watch }: Ensemble): number {
-  return watch.states.findIndex(({ report }) => report?.role !== 'leader');
+  return watch.states.findIndex(({ report }) => report?.role !== 'leader' && !report?.quorum.leads);
 }
 
 /** Which of the other members must report a partition. In a star, only the leader can see it. */
