@@ -168,9 +168,9 @@ clusterCase(
       },
     });
     await dropNamespace(namespace);
-    assert.deepEqual([report.bootstrap, report.verdict], [true, 'degraded']);
+    assert.deepEqual([report.bootstrap, report.verdict], [true, 'broken']);
     assert.ok(report.findings.some(({ code }) => code === 'bootstrap-unpublished'));
-    return `zookeeper-0 ready after ${formatSeconds((performance.now() - from) / 1000)}, degraded`;
+    return `zookeeper-0 ready after ${formatSeconds((performance.now() - from) / 1000)}, without a quorum`;
   },
 );
 
