@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { assertOnePage } from '../lab/accuracy/alerts/pager.ts';
+import { assertOnePage, selectScrapes } from '../lab/accuracy/alerts/pager.ts';
 import { loadRecording } from '../lab/accuracy/alerts/recording.ts';
 import { replayRecording } from '../lab/accuracy/alerts/replay.ts';
 import { resolveTestPath } from '../runner/parts.ts';
@@ -38,4 +38,32 @@ test('a replay finds the alert of a recorded outage, and none in a rolling resta
     ['QuorumWritesFailing', 'memory-full', []],
   );
   assert.match(alert?.description ?? '', /^Writes to lab\/redis-sentinel\b/);
+});
+
+test('a quorum that was lost shortly before the lab began to watch fires one alert', {
+  skip: skipWithout('promtool'),
+}, async () => {
+  // The sidecar starts at 1 s, and reports the loss a minute later.
+  const scrapes = [15, 30, 45, 60, 75, 90].map((seconds) => ({
+    atMs: seconds * 1000,
+    value: {
+      state: 'up' as const,
+      body: `quorum_probe_in_quorum 0\nquorum_probe_quorum_lost ${Number(seconds > 60)}\n`,
+    },
+  }));
+  const sidecar = selectScrapes(scrapes, 15_000, 0);
+  const alerts = await replayRecording({
+    profile: 'db',
+    startMs: 0,
+    endMs: 90_000,
+    members: ['db-0', 'db-1', 'db-2'].map((pod) => ({
+      pod,
+      writes: [],
+      scrapes: { sidecar, server: [] },
+    })),
+  });
+  assert.deepEqual(
+    alerts.map(({ reason }) => reason),
+    ['no-majority'],
+  );
 });

@@ -7,8 +7,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { GROUP_WAIT_SECONDS } from '../../../deploy/paging/score.ts';
 import { eventually } from '../../../support/eventually.ts';
 import { assertWithin } from '../../../support/timing.ts';
+import type { Sample } from '../score.ts';
 import type { Lab } from '../types.ts';
-import type { Recording } from './recording.ts';
+import type { Recording, Scrape } from './recording.ts';
 import { EVALUATION_SECONDS, type FiringAlert, replayRecording } from './replay.ts';
 
 /** A page must arrive within two minutes plus Alertmanager's `group_wait`. */
@@ -71,18 +72,30 @@ export async function startPager(lab: Lab): Promise<Pager> {
   };
 }
 
-/** The scrapes of `watchedMs` also stand for the time before it, which may belong to the previous state. */
 function buildRecording(lab: Lab, watchedMs: number, startMs: number, endMs: number): Recording {
   const members = lab.samplers.map(({ member, writes, scrapes }) => {
-    const first = scrapes.sidecar.findLast(({ atMs }) => atMs <= watchedMs);
-    const sidecar = [
-      ...(first === undefined ? [] : [{ ...first, atMs: startMs }]),
-      ...scrapes.sidecar.filter(({ atMs }) => atMs > watchedMs),
-    ];
+    const sidecar = selectScrapes(scrapes.sidecar, watchedMs, startMs);
     return { pod: member.pod.name, writes, scrapes: { sidecar, server: [] } };
   });
   // The profile becomes the label `ensemble`.
   return { profile: 'db', startMs, endMs, members };
+}
+
+/**
+ * The scrape of `watchedMs` also stands for the time since `startMs`, which may belong to the previous state.
+ * The scrape of a member that is out of the quorum keeps its time, because the rules would otherwise see
+ * that fault before the sidecar has started its own timer.
+ */
+export function selectScrapes(
+  scrapes: readonly Sample<Scrape>[],
+  watchedMs: number,
+  startMs: number,
+): Sample<Scrape>[] {
+  const later = scrapes.filter(({ atMs }) => atMs > watchedMs);
+  const first = scrapes.findLast(({ atMs }) => atMs <= watchedMs);
+  if (first === undefined) return later;
+  const isOut = first.value.state === 'up' && /^quorum_probe_in_quorum 0$/m.test(first.value.body);
+  return [isOut ? first : { ...first, atMs: startMs }, ...later];
 }
 
 function formatAlert({ name, reason }: FiringAlert): string {

@@ -41,9 +41,13 @@ export async function replayRecording(recording: Recording): Promise<FiringAlert
       [...PAGING_ALERTS].map((alertname) => ({ alertname, eval_time: `${seconds}s` })),
     ),
     // promtool runs this query last, and only if it could evaluate all rules.
-    promql_expr_test: [{ expr: 'count(up)', eval_time: '0s' }],
+    promql_expr_test: [{ expr: 'count_over_time(up[1d])', eval_time: `${times.at(-1)}s` }],
   });
-  assert.match(output, /expr: "count\(up\)"/, `promtool could not evaluate the rules:\n${output}`);
+  assert.match(
+    output,
+    /expr: "count_over_time/,
+    `promtool could not evaluate the rules:\n${output}`,
+  );
 
   const alerts = new Map<string, FiringAlert>();
   for (const result of output.split(/^\s*alertname: /m).slice(1)) {
