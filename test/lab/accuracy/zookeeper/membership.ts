@@ -48,7 +48,7 @@ export const MEMBERSHIP_SCENARIOS: Readonly<Record<string, Scenario>> = {
     for (const { writer } of members) writer.isDetached = true;
     const [victim] = members;
     assert.ok(victim);
-    await lab.observe({ seconds: 35, victim, causes: ['peer-port-closed'] });
+    await lab.observe({ seconds: 35, victim, causes: ['multiple-writers'] });
   },
   async 'duplicate-myid'(lab) {
     const roles = await startZooKeeper(lab, { configuration: ['quorumListenOnAllIPs=true'] });
