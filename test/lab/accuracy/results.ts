@@ -104,6 +104,8 @@ function findContradictions({
 }: Report): string[] {
   const codes = findings.map(({ code }) => code);
   const voters = ensemble?.inQuorum ?? null;
+  // The summary is a lower bound, and a connected voter whose state is unknown can add a vote to it.
+  const unknownVoters = ensemble?.voters.filter(({ state }) => state === 'unknown').length ?? 0;
   const isReady = ready && !bootstrap;
   const contradictions = {
     'ready, but not in the quorum': isReady && inQuorum === false,
@@ -111,7 +113,10 @@ function findContradictions({
       isReady && codes.some((code) => LOST_QUORUM_CODES.has(code)),
     'ready, but the ensemble has no quorum': isReady && (ensemble?.spare ?? 0) < 0,
     'the vote count differs from the ensemble summary':
-      inQuorum && quorum.votes !== null && voters !== null && quorum.votes !== voters,
+      inQuorum &&
+      quorum.votes !== null &&
+      voters !== null &&
+      (quorum.votes < voters || quorum.votes > voters + unknownVoters),
   };
   return Object.entries(contradictions).flatMap(([text, applies]) => (applies ? text : []));
 }
