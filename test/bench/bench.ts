@@ -65,7 +65,7 @@ const QUICK: typeof FULL = {
 
 const HELP = `npm run bench -- [--only installed,busy,start,saturated,throttled,scan,memory,fleet,accuracy] [--against MAIN] [--quick]
   --only LIST     run only these parts; by default all but accuracy, which takes over an hour
-  --against MAIN  another build's dist/main.js, which the parts installed, busy, start, saturated and memory also measure
+  --against MAIN  another build's dist/main.js, which the parts installed, busy, start, saturated, memory and accuracy also measure
   --members LIST  the ensemble sizes for the part installed (default: 3,9,30)
   --seconds W,M   the warm-up and each of the two measurements of the parts installed and busy (default: 240,120)
   --quick         fewer rounds: shows that it works, its figures are not to be quoted
@@ -79,7 +79,6 @@ const { values } = parseArgs({
     quick: { type: 'boolean', default: false },
     members: { type: 'string', default: '3,9,30' },
     seconds: { type: 'string' },
-    against: { type: 'string' },
     help: { type: 'boolean', default: false },
   },
 });

@@ -26,6 +26,8 @@ export interface AccuracyOptions {
   readonly concurrency: number;
   /** The built checkout whose probe is measured. */
   readonly checkout: string;
+  /** A built checkout whose sidecar without settings runs in the same pods, so that both see the same faults and load. */
+  readonly otherCheckout: string | null;
   /** A directory in which to keep timelines, reports, logs and recorded metrics. */
   readonly keep: string | null;
 }
@@ -62,11 +64,13 @@ export function selectScenarios(
 
 /** Runs the selected scenarios and prints progress to standard error. */
 export async function measureAccuracy(options: AccuracyOptions): Promise<ScenarioResult[]> {
-  const { seed, faultCount, checkout } = options;
+  const { seed, faultCount, checkout, otherCheckout } = options;
   const selected = selectScenarios(options.selectors);
   const { directory } = getWorkspace();
   const build = {
     directory: await stageCheckout(resolve(checkout), join(directory, 'probe')),
+    otherDirectory:
+      otherCheckout && (await stageCheckout(resolve(otherCheckout), join(directory, 'other'))),
     gateArguments: readGateArguments(checkout),
     codeBySentence: await readSentenceCodes(checkout),
   };

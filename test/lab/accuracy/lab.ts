@@ -80,7 +80,7 @@ export class RecordingLab implements Lab {
       await resolver.publish(fabric.pods.slice(0, member.pod.index + 1));
     if (member.server.pid === null) await member.server.start();
     await member.agent.start();
-    const sampler = startSampler(member, spec);
+    const sampler = startSampler(member, spec, this.#build.otherDirectory !== null);
     this.samplers.push(sampler);
     const hasReports = () => PROBES.every((probe) => sampler.reports[probe].length > 0);
     assert.ok(

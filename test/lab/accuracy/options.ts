@@ -1,4 +1,5 @@
 /** The command-line options that the accuracy benchmark adds to `npm run bench`. */
+import { join } from 'node:path';
 import { type AccuracyOptions, selectScenarios } from './benchmark.ts';
 
 export const ACCURACY_FLAGS = {
@@ -7,6 +8,7 @@ export const ACCURACY_FLAGS = {
   faults: { type: 'string' },
   'at-once': { type: 'string' },
   checkout: { type: 'string' },
+  against: { type: 'string' },
   keep: { type: 'string' },
 } as const;
 
@@ -35,6 +37,7 @@ export function parseAccuracyOptions(flags: Flags, isQuick: boolean): AccuracyOp
     faultCount: parseCount('faults', isQuick ? 3 : 25),
     concurrency: parseCount('at-once', 2),
     checkout: flags.checkout ?? '.',
+    otherCheckout: flags.against === undefined ? null : join(flags.against, '../..'),
     keep: flags.keep ?? null,
   };
 }

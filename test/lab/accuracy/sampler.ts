@@ -11,7 +11,12 @@ import type { MemberScrapes, Scrape } from './alerts/recording.ts';
 import type { MemberHistory, Sample } from './score.ts';
 import { type EnsembleSpec, PROBES, type ProbeName } from './types.ts';
 
-export const PROBE_PORTS = { gated: AGENT_PORT, default: AGENT_PORT + 1 } as const;
+export const PROBE_PORTS = {
+  gated: AGENT_PORT,
+  default: AGENT_PORT + 1,
+  other: AGENT_PORT + 2,
+} as const;
+export type SidecarName = keyof typeof PROBE_PORTS;
 
 /** Either verdict is defensible for a member whose writes are slower than this. */
 const SLOW_WRITE_MS = 2000;
@@ -37,7 +42,7 @@ const keepAlive = new Agent({ keepAlive: true });
 
 export function queryProbe(
   { pod }: Member,
-  probe: ProbeName,
+  probe: SidecarName,
   path: string,
 ): Promise<{ ok: boolean; body: string }> {
   return new Promise((resolve, reject) => {
@@ -57,11 +62,11 @@ export function queryProbe(
   });
 }
 
-export function startSampler(member: Member, spec: EnsembleSpec): Sampler {
+export function startSampler(member: Member, spec: EnsembleSpec, hasOtherBuild: boolean): Sampler {
   const { sampleIntervalMs: intervalMs = 500, metricsPort } = spec;
   const client = spec.createClient(member);
   const checks: Record<string, Sample[]> = {};
-  for (const probe of PROBES) {
+  for (const probe of hasOtherBuild ? [...PROBES, 'other' as const] : PROBES) {
     checks[probe] = sample(intervalMs, () =>
       queryProbe(member, probe, '/readyz').then(
         ({ ok }) => ok,

@@ -44,8 +44,16 @@ export const AMBIENT: AmbientOptions = { proxy: 'ztunnel' };
 
 /** The port of the probe, which the lab's pods exclude from interception by their annotation. */
 export const EXCLUDED_PORT = 4888;
-/** The last port belongs to the second agent, if there is one. */
-const EXCLUDED_PORTS = [15008, 15020, 15021, 15090, EXCLUDED_PORT, EXCLUDED_PORT + 1] as const;
+/** The last two ports belong to the further sidecars that some tests start in one pod. */
+const EXCLUDED_PORTS = [
+  15008,
+  15020,
+  15021,
+  15090,
+  EXCLUDED_PORT,
+  EXCLUDED_PORT + 1,
+  EXCLUDED_PORT + 2,
+] as const;
 
 export async function installRedirectRules(pod: Pod, { proxy }: MeshOptions): Promise<void> {
   if (proxy === 'ztunnel') return installAmbientRules(pod);

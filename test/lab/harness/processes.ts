@@ -85,15 +85,17 @@ export function buildNamespaceArguments(
 }
 
 /** Makes two processes act as one container, which has the pid and the lifetime of `main`. */
-export function combineProcesses(main: RunningProcess, other: RunningProcess): RunningProcess {
+export function combineProcesses(
+  main: RunningProcess,
+  ...others: RunningProcess[]
+): RunningProcess {
   return {
     ...main,
     signal(name) {
-      main.signal(name);
-      other.signal(name);
+      for (const one of [main, ...others]) one.signal(name);
     },
     async stop(name) {
-      await Promise.all([main.stop(name), other.stop(name)]);
+      await Promise.all([main, ...others].map((one) => one.stop(name)));
     },
   };
 }
