@@ -47,7 +47,7 @@ USER 65532:65532
 EXPOSE 4888
 # The V8 flags are arguments because NODE_OPTIONS does not accept all of them.
 # They only size the heap and the thread pool. Other V8 flags make Node.js reject the code cache of its
-# built-in modules, so src/commands/serve/v8-flags.ts sets those after the start.
+# built-in modules, so src/serve/v8-flags.ts sets those after the start.
 ENTRYPOINT ["/nodejs/bin/node", "--max-old-space-size=48", "--min-semi-space-size=1", "--max-semi-space-size=1", "--v8-pool-size=1", "/app/dist/main.js"]
 
 # No build uses this stage. It exists because Dependabot reads FROM lines but not the default of an

@@ -87,7 +87,7 @@ const { metafile } = await build({
   entryPoints: {
     main: 'src/main.ts',
     'kubectl-quorum': 'src/kubectl-quorum.ts',
-    'chunks/password-worker': 'src/http/auth/password-worker.js',
+    'chunks/password-worker': 'src/agent/http/auth/password-worker.js',
   },
   outdir: dist,
   // A module that locates a file through `import.meta.url` starts from this folder.
@@ -113,7 +113,7 @@ writeLicenses(metafile, root, join(dist, 'licenses'));
 // The status page inlines these two files. Its script is sent without the comments.
 await build({
   absWorkingDir: root,
-  entryPoints: ['src/http/page/live.js', 'src/http/page/style.css'],
+  entryPoints: ['src/page/live.js', 'src/page/style.css'],
   loader: { '.css': 'copy' },
   outdir: join(dist, 'chunks'),
 });

@@ -1,11 +1,11 @@
-import type { SchemaName } from '../config/commands.ts';
+import type { SchemaName } from './agent/config/commands.ts';
 import {
   type CliArgsAndEnvironment,
   type ParsedCliCommand,
   parseCliCommand,
-} from '../config/invocation.ts';
-import { escapeControlCharacters, replaceControlCharacters } from '../util/terminal.ts';
-import { chooseLineWidth } from '../util/text-layout.ts';
+} from './agent/config/invocation.ts';
+import { escapeControlCharacters, replaceControlCharacters } from './common/util/terminal.ts';
+import { chooseLineWidth } from './common/util/text-layout.ts';
 
 /** The output streams, signals and file access that commands use. Tests pass in fakes. */
 interface ProgramIo extends Omit<CliArgsAndEnvironment, 'argv' | 'environment'> {
@@ -45,27 +45,27 @@ export async function dispatchCommand(
       return await serve(invocation.settings, io);
     }
     case 'scan': {
-      const { scan } = await import('./scan/scan.ts');
+      const { scan } = await import('./cli/scan/scan.ts');
       return await scan(invocation.settings, { ...io, width: width() });
     }
     case 'scan-auto': {
-      const { scanWithDetectedProfile } = await import('./scan/scan.ts');
+      const { scanWithDetectedProfile } = await import('./cli/scan/scan.ts');
       return await scanWithDetectedProfile(invocation.settings, { ...io, width: width() });
     }
     case 'diagnose': {
-      const { diagnose } = await import('./diagnose/diagnose.ts');
+      const { diagnose } = await import('./cli/diagnose/diagnose.ts');
       return await diagnose(invocation.args, { ...io, width: width() });
     }
     case 'inject': {
-      const { inject } = await import('./inject/inject.ts');
+      const { inject } = await import('./cli/inject/inject.ts');
       return await inject(invocation.args, { ...io, width: width() });
     }
     case 'rollout': {
-      const { rollout } = await import('./rollout/rollout.ts');
+      const { rollout } = await import('./cli/rollout/rollout.ts');
       return await rollout(invocation.args, io);
     }
     case 'explain': {
-      const { explain } = await import('./explain/explain.ts');
+      const { explain } = await import('./cli/explain/explain.ts');
       return await explain(invocation.code, invocation.ownProfile, { ...io, width: width() });
     }
     case 'refused':
@@ -104,20 +104,20 @@ async function renderStaticOutput(
 ): Promise<string> {
   switch (invocation.kind) {
     case 'profiles': {
-      const { formatProfilesTable, formatProfileYaml } = await import('./profiles.ts');
+      const { formatProfilesTable, formatProfileYaml } = await import('./cli/profiles/profiles.ts');
       if (invocation.show !== null) return formatProfileYaml(invocation.show);
-      return formatProfilesTable((await import('../profiles/index.ts')).PROFILES.values(), width);
+      return formatProfilesTable((await import('./systems/index.ts')).PROFILES.values(), width);
     }
     case 'schema':
       return `${JSON.stringify(await loadSchema(invocation.of), null, 2)}\n`;
     case 'help':
-      return (await import('./help.ts')).formatHelp(invocation.command, width);
+      return (await import('./cli/help/help.ts')).formatHelp(invocation.command, width);
     case 'completion': {
-      const codes = await (await import('./explain/explain.ts')).listBuiltInCodes();
-      return (await import('./help.ts')).generateCompletionScript(invocation.shell, codes);
+      const codes = await (await import('./cli/explain/explain.ts')).listBuiltInCodes();
+      return (await import('./cli/help/help.ts')).generateCompletionScript(invocation.shell, codes);
     }
     case 'version':
-      return `${(await import('../util/version.ts')).readPackageVersion()}\n`;
+      return `${(await import('./common/util/version.ts')).readPackageVersion()}\n`;
   }
 }
 
@@ -126,19 +126,19 @@ async function loadSchema(name: SchemaName): Promise<unknown> {
     multiHostReportSchema: hostsReportSchema,
     toPublishedJsonSchema,
     reportSchema,
-  } = await import('../model/report-schema.ts');
+  } = await import('./common/model/report-schema.ts');
   switch (name) {
     case 'profile':
-      return (await import('../model/profile-schema.ts')).buildProfileJsonSchema();
+      return (await import('./common/model/profile-schema.ts')).buildProfileJsonSchema();
     case 'hosts':
       return toPublishedJsonSchema(hostsReportSchema);
     case 'ensemble':
       return toPublishedJsonSchema(
-        (await import('../model/ensemble-schema.ts')).ensembleDocumentSchema,
+        (await import('./common/model/ensemble-schema.ts')).ensembleDocumentSchema,
       );
     case 'diagnosis':
       return toPublishedJsonSchema(
-        (await import('../cli/inspection/analyze/schema.ts')).diagnosisSchema,
+        (await import('./cli/diagnose/analyze/schema.ts')).diagnosisSchema,
       );
     case 'report':
       return toPublishedJsonSchema(reportSchema);

@@ -1,10 +1,10 @@
 #!/usr/bin/env node
-// Without a command, the program is the sidecar, which commands/serve/serve.ts starts.
-// commands/dispatch.ts lists the other commands.
+// Without a command, the program is the sidecar, which serve/serve.ts starts.
+// dispatch.ts lists the other commands.
 //
 // This file imports only types, so that the signal handlers are installed before the slow module
 // loading. As PID 1 of a container, the process would lose a signal that arrives without a handler.
-import type { SignalHandler } from './commands/process.ts';
+import type { SignalHandler } from './process.ts';
 
 const [, , command = 'serve'] = process.argv;
 const isSidecar = command === 'serve' || command.startsWith('-');
@@ -14,7 +14,7 @@ let handleSignal: SignalHandler = (signal) =>
 process.on('SIGTERM', () => handleSignal('SIGTERM'));
 process.on('SIGINT', () => handleSignal('SIGINT'));
 
-const { runCommandAndExit } = await import('./commands/process.ts');
+const { runCommandAndExit } = await import('./process.ts');
 await runCommandAndExit(isSidecar, (next) => {
   handleSignal = next;
 });

@@ -3,9 +3,9 @@ import { constants, hostname } from 'node:os';
 import type { Writable } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isatty } from 'node:tty';
-import { getErrorMessage } from '../util/pure/errors.ts';
-import { readConfigFileOrPipe } from '../util/regular-file.ts';
-import { sanitizeLine } from '../util/terminal.ts';
+import { getErrorMessage } from './common/util/pure/errors.ts';
+import { readConfigFileOrPipe } from './common/util/regular-file.ts';
+import { sanitizeLine } from './common/util/terminal.ts';
 import { dispatchCommand } from './dispatch.ts';
 
 export type SignalHandler = (signal: 'SIGTERM' | 'SIGINT') => void;

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { PROFILES } from '../src/profiles/index.ts';
+import { PROFILES } from '../src/systems/index.ts';
 
 /** Lists the files in a folder of the project whose name and content match. */
 function findFiles(folder: string, name: RegExp, content: RegExp): string[] {
@@ -21,9 +21,9 @@ test('only diagnose --save, the Helm console and the log open anything for writi
   const writes =
     /\b(?:(?:writeFile|appendFile|copyFile|mkdir|mkdtemp|rename|unlink|rm|chmod|symlink)(?:Sync)?\(|createWriteStream|O_WRONLY|O_RDWR|O_CREAT)/;
   assert.deepEqual(findFiles('src', /\.ts$/, writes), [
-    'cli/inspection/collect/folder.ts',
-    'commands/inject/helm.ts',
-    'commands/serve/log.ts',
+    'cli/diagnose/collect/folder.ts',
+    'cli/inject/helm.ts',
+    'serve/log.ts',
   ]);
 });
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { PROFILES } from '../src/profiles/index.ts';
+import { PROFILES } from '../src/systems/index.ts';
 
 const SOURCES = join(import.meta.dirname, '../src');
 
@@ -50,31 +50,31 @@ const MESH: Allowed = {
 
 /** Files and folders (with a `/` at the end) below `src`, besides `profiles/` and `cli/profiles/`. */
 const ALLOWED = new Map<string, Allowed>([
-  ['collectors/zookeeper/', ADAPTER],
-  ['model/status-query-schema.ts', PROTOCOLS],
-  ['collectors/server/', PROTOCOLS],
-  ['collectors/redis/', PROTOCOLS],
+  ['systems/zookeeper/status/', ADAPTER],
+  ['common/model/status-query-schema.ts', PROTOCOLS],
+  ['agent/evidence/server/', PROTOCOLS],
+  ['systems/shared/redis/status/', PROTOCOLS],
   ['cli/rollout/handover/', { terms: /^redis$/, because: 'implements the failovers of Redis' }],
-  ['collectors/kafka/', KAFKA],
+  ['systems/kafka-kraft/status/', KAFKA],
   [
-    'collectors/cassandra/',
+    'systems/cassandra/status/',
     { terms: /^(?:cassandra|srvr)$/, because: "implements Cassandra's protocol" },
   ],
-  ['links/mesh.ts', MESH],
-  ['model/link.ts', MESH],
-  ['config/', CONTRACT],
-  ['model/', CONTRACT],
-  ['problems/', CONTRACT],
-  ['agent/', ASKED],
-  ['http/metrics/collectors.ts', ASKED],
-  ['http/page/sections/quorum.ts', ASKED],
-  ['quorum/', ASKED],
-  ['report/', ASKED],
-  ['cli/inspection/', ASKED],
-  ['cli/manifests/', ASKED],
-  ['commands/', ASKED],
-  ['cli/listings/endpoint.ts', POSTED],
-  ['cli/listings/host-names.ts', POSTED],
+  ['agent/connections/mesh.ts', MESH],
+  ['common/model/link.ts', MESH],
+  ['agent/config/', CONTRACT],
+  ['common/model/', CONTRACT],
+  ['common/problems/', CONTRACT],
+  ['agent/loop/', ASKED],
+  ['agent/http/metrics/collectors.ts', ASKED],
+  ['page/sections/quorum.ts', ASKED],
+  ['agent/quorum/', ASKED],
+  ['agent/report/', ASKED],
+  ['cli/diagnose/', ASKED],
+  ['cli/inject/', ASKED],
+  ['cli/', ASKED],
+  ['cli/scan/listings/endpoint.ts', POSTED],
+  ['cli/scan/listings/host-names.ts', POSTED],
 ]);
 
 function allowedIn(path: string, term: string): boolean {

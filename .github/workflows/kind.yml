@@ -105,7 +105,7 @@ jobs:
           node-version: 26
           package-manager-cache: false
       - run: npm ci
-      # These versions belong to the node image in test/cluster/kind/up.
+      # These versions belong to the node image in test/extended/cluster/kind/up.
       - uses: helm/kind-action@ef37e7f390d99f746eb8b610417061a60e82a6cc # v1.14.0
         with:
           version: v0.32.0

@@ -66,7 +66,7 @@ jobs:
           node-version: 26
           package-manager-cache: false
       - run: npm ci
-      # These versions belong to the node image in test/cluster/kind/up.
+      # These versions belong to the node image in test/extended/cluster/kind/up.
       - uses: helm/kind-action@ef37e7f390d99f746eb8b610417061a60e82a6cc # v1.14.0
         with:
           version: v0.32.0
@@ -75,7 +75,7 @@ jobs:
       - run: sudo apt-get update -q && sudo apt-get install -q -y --no-install-recommends prometheus
       - run: npm run test:cluster -- --provider=kind --shard=${{ matrix.shard }}
   # These files need the test node, and so cgroup v1, which GitHub's runners lack. Register a runner on the host that
-  # test/cluster/README.md describes. Without one, the job fails after a day in the queue.
+  # test/extended/cluster/README.md describes. Without one, the job fails after a day in the queue.
   node:
     runs-on: [self-hosted, linux]
     timeout-minutes: 300

@@ -1,8 +1,8 @@
 /** `npm run manifests`: generates the kustomize components and Helm values from the sidecar's definition. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { CONTAINER_NAME } from '../../src/cli/kubernetes/pods.ts';
-import { formatBlockYaml } from '../../src/cli/manifests/format.ts';
+import { DEFAULT_QUERY_SOURCES } from '../../src/agent/config/options.ts';
+import { formatBlockYaml } from '../../src/cli/inject/format.ts';
 import {
   buildPreStopHook,
   buildReadinessProbe,
@@ -15,9 +15,9 @@ import {
   SIDECAR_USER_ID,
   type SidecarPlan,
   STATEFULSET_READINESS_SETTINGS,
-} from '../../src/cli/manifests/sidecar.ts';
-import { DEFAULT_QUERY_SOURCES } from '../../src/config/options.ts';
-import { readPackageVersion } from '../../src/util/version.ts';
+} from '../../src/cli/inject/sidecar.ts';
+import { CONTAINER_NAME } from '../../src/cli/kubectl/pods.ts';
+import { readPackageVersion } from '../../src/common/util/version.ts';
 
 /** The Service and replicas are placeholders, which the component's `replacements` fill in. */
 const COMPONENT_PLAN: SidecarPlan = {

@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { readPackageVersion } from '../../src/util/version.ts';
+import { readPackageVersion } from '../../src/common/util/version.ts';
 
 const REPOSITORY = join(import.meta.dirname, '../..');
 
@@ -17,7 +17,7 @@ const FILES = [
   'deploy/examples/zookeeper/kustomization.yaml',
   'deploy/helm/post-renderer/plugin.yaml',
   'deploy/rollout-job/job.yaml',
-  'test/cluster/README.md',
+  'test/extended/cluster/README.md',
 ];
 
 /** Matches a version in an image tag, a tarball's name, a build argument or a YAML field. */

@@ -1,17 +1,18 @@
 /** Decides from the sidecars' reports whether the members hold the same data. */
-import type { DataReading } from '../../model/data-readings.ts';
-import type { EnsembleView } from '../../model/ensemble.ts';
-import { createNameShortener } from '../../model/member-names.ts';
-import type { DigestGap } from '../../model/vocabulary.ts';
+
 import {
   collectDigestResults,
   compareDataWithPeers,
   type DataOffset,
   findDivergence,
-} from '../../quorum/ensemble/divergence.ts';
-import type { EnsembleFacts } from '../../quorum/ensemble/quorum-model.ts';
-import { awaitDigestChecksOf, type DataAgreement } from '../../quorum/stop/stop-facts.ts';
-import { formatNameList } from '../../util/pure/lists.ts';
+} from '../agent/quorum/ensemble/divergence.ts';
+import type { EnsembleFacts } from '../agent/quorum/ensemble/quorum-model.ts';
+import type { DataReading } from '../common/model/data-readings.ts';
+import type { EnsembleView } from '../common/model/ensemble.ts';
+import { createNameShortener } from '../common/model/member-names.ts';
+import type { DigestGap } from '../common/model/vocabulary.ts';
+import { formatNameList } from '../common/util/pure/lists.ts';
+import { awaitDigestChecksOf, type DataAgreement } from './checks/stop-facts.ts';
 
 export interface ComparisonHistory {
   /** True if this sidecar has recently found that the servers' entry counts or digests differ. */

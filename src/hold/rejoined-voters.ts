@@ -1,7 +1,7 @@
-import type { MemberReport, QueryResults } from '../../model/evidence.ts';
-import type { Report } from '../../model/report.ts';
-import type { VoterState } from '../../model/vocabulary.ts';
-import { MEMORY_MS, SETTLE_MS } from '../../quorum/stop/stop-facts.ts';
+import type { MemberReport, QueryResults } from '../common/model/evidence.ts';
+import type { Report } from '../common/model/report.ts';
+import type { VoterState } from '../common/model/vocabulary.ts';
+import { MEMORY_MS, SETTLE_MS } from './checks/stop-facts.ts';
 
 export interface TrackerDependencies {
   readonly onReport: (listener: (report: Report) => void) => unknown;

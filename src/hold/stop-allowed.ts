@@ -1,8 +1,8 @@
 import type { Request, RequestHandler, Response } from 'express';
-import { type StopAnswer, toCheckResult } from '../model/stop-checks.ts';
-import { replaceControlCharacters } from '../util/terminal.ts';
-import { hasJsonParameter } from './health.ts';
-import { keepConnectionOpen } from './server.ts';
+import { hasJsonParameter } from '../agent/http/health.ts';
+import { keepConnectionOpen } from '../agent/http/server.ts';
+import { type StopAnswer, toCheckResult } from '../common/model/stop-checks.ts';
+import { replaceControlCharacters } from '../common/util/terminal.ts';
 
 /** Decides whether the server in this pod can shut down without the ensemble losing its quorum. */
 export interface StopRequestHandler {

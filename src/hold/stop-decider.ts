@@ -1,24 +1,20 @@
 /** Collects the sidecar's evidence about the ensemble, and decides from it whether the server may stop. */
-import { getStopRequirements } from '../../collectors/server/stop-requirements.ts';
-import type { EnsembleView } from '../../model/ensemble.ts';
-import type { QueryResults } from '../../model/evidence.ts';
-import { getQuorumPort, type Profile } from '../../model/profile.ts';
-import type { Report } from '../../model/report.ts';
-import type { StopCheck } from '../../model/stop-checks.ts';
+import { getStopRequirements } from '../agent/evidence/server/stop-requirements.ts';
+import type { ElectionPortCheck } from '../agent/loop/peers/election-check.ts';
 import {
   computeClusterQuorumState,
   type EnsembleFacts,
-} from '../../quorum/ensemble/quorum-model.ts';
-import { buildEnsembleView } from '../../quorum/ensemble/view.ts';
-import { type DataPresence, detectClientData } from '../../quorum/stop/client-data.ts';
-import {
-  decideIfServerMayStop,
-  holdToObserve,
-  type StopDecision,
-} from '../../quorum/stop/hold-policy.ts';
-import { SETTLE_MS } from '../../quorum/stop/stop-facts.ts';
+} from '../agent/quorum/ensemble/quorum-model.ts';
+import { buildEnsembleView } from '../agent/quorum/ensemble/view.ts';
+import type { EnsembleView } from '../common/model/ensemble.ts';
+import type { QueryResults } from '../common/model/evidence.ts';
+import { getQuorumPort, type Profile } from '../common/model/profile.ts';
+import type { Report } from '../common/model/report.ts';
+import type { StopCheck } from '../common/model/stop-checks.ts';
+import { type DataPresence, detectClientData } from './checks/client-data.ts';
+import { decideIfServerMayStop, holdToObserve, type StopDecision } from './checks/hold-policy.ts';
+import { SETTLE_MS } from './checks/stop-facts.ts';
 import type { DnsCheck } from './dns-check.ts';
-import type { ElectionPortCheck } from './election-check.ts';
 import { trackRejoinedVoters, trackVotersMissedByPeers } from './rejoined-voters.ts';
 import { collectStopEvidence, haveVotersResponded } from './stop-evidence.ts';
 import { trackComparisonHistory, trackOwnVote, trackStalledConnections } from './stop-history.ts';

@@ -1,21 +1,17 @@
 /** Converts what the sidecar has observed to the evidence from which the stop facts are built. */
-import { getStopRequirements } from '../../collectors/server/stop-requirements.ts';
-import type { EnsembleView } from '../../model/ensemble.ts';
-import type { MemberReport, QueryResults } from '../../model/evidence.ts';
-import type { Profile } from '../../model/profile.ts';
-import type { Report } from '../../model/report.ts';
-import { isReadable, type ServerStatus } from '../../model/server-status.ts';
-import { failCheck, leaveCheckUnknown } from '../../model/stop-checks.ts';
-import { getTestedPort } from '../../model/test-connection.ts';
-import type { EnsembleFacts } from '../../quorum/ensemble/quorum-model.ts';
-import { combineCoordinatorHeartbeats } from '../../quorum/local/coordinator-heartbeats.ts';
-import type { DataPresence } from '../../quorum/stop/client-data.ts';
-import { checkProxyConfiguration } from '../../quorum/stop/mesh-check.ts';
-import {
-  type MemberEvidence,
-  NO_EVIDENCE,
-  type StopEvidence,
-} from '../../quorum/stop/stop-facts.ts';
+import { getStopRequirements } from '../agent/evidence/server/stop-requirements.ts';
+import type { EnsembleFacts } from '../agent/quorum/ensemble/quorum-model.ts';
+import { combineCoordinatorHeartbeats } from '../agent/quorum/local/coordinator-heartbeats.ts';
+import type { EnsembleView } from '../common/model/ensemble.ts';
+import type { MemberReport, QueryResults } from '../common/model/evidence.ts';
+import type { Profile } from '../common/model/profile.ts';
+import type { Report } from '../common/model/report.ts';
+import { isReadable, type ServerStatus } from '../common/model/server-status.ts';
+import { failCheck, leaveCheckUnknown } from '../common/model/stop-checks.ts';
+import { getTestedPort } from '../common/model/test-connection.ts';
+import type { DataPresence } from './checks/client-data.ts';
+import { checkProxyConfiguration } from './checks/mesh-check.ts';
+import { type MemberEvidence, NO_EVIDENCE, type StopEvidence } from './checks/stop-facts.ts';
 import { type ComparisonHistory, compareData } from './data-comparison.ts';
 
 interface CurrentState {

@@ -1,11 +1,11 @@
 /** Remembers what earlier reports have shown about the servers' data, and about the local server's vote and connections. */
 
-import { MAX_READING_AGE_MS } from '../../model/data-readings.ts';
-import type { MemberReport, PeerResponse } from '../../model/evidence.ts';
-import { getQuorumPort, type Profile } from '../../model/profile.ts';
-import type { Report } from '../../model/report.ts';
-import { isLeaderOrLearner } from '../../model/vocabulary.ts';
-import { SETTLE_MS } from '../../quorum/stop/stop-facts.ts';
+import { MAX_READING_AGE_MS } from '../common/model/data-readings.ts';
+import type { MemberReport, PeerResponse } from '../common/model/evidence.ts';
+import { getQuorumPort, type Profile } from '../common/model/profile.ts';
+import type { Report } from '../common/model/report.ts';
+import { isLeaderOrLearner } from '../common/model/vocabulary.ts';
+import { SETTLE_MS } from './checks/stop-facts.ts';
 import type { ComparisonHistory } from './data-comparison.ts';
 import { listPeerReports, type TrackerDependencies } from './rejoined-voters.ts';
 

@@ -1,6 +1,6 @@
-import type { ShutdownRequestStatus } from '../../model/report.ts';
-import type { StopAnswer } from '../../model/stop-checks.ts';
-import { MEMORY_MS, SETTLE_MS } from '../../quorum/stop/stop-facts.ts';
+import type { ShutdownRequestStatus } from '../common/model/report.ts';
+import type { StopAnswer } from '../common/model/stop-checks.ts';
+import { MEMORY_MS, SETTLE_MS } from './checks/stop-facts.ts';
 import { createStopDecider, type StopDeciderDependencies } from './stop-decider.ts';
 
 /**

@@ -1,6 +1,6 @@
-import type { QueryResults } from '../../model/evidence.ts';
-import type { StoppingPeer } from '../../quorum/stop/hold-policy.ts';
-import { MEMORY_MS } from '../../quorum/stop/stop-facts.ts';
+import type { QueryResults } from '../common/model/evidence.ts';
+import type { StoppingPeer } from './checks/hold-policy.ts';
+import { MEMORY_MS } from './checks/stop-facts.ts';
 
 interface TrackerDependencies {
   readonly asked: () => QueryResults;

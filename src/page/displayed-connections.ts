@@ -10,9 +10,9 @@ import {
   getLinkStatus,
   type LinkStatus,
   type MemberPairConnection,
-} from '../../model/ensemble.ts';
-import type { LinkState } from '../../model/link.ts';
-import type { PeerReport, PortReport, Report } from '../../model/report.ts';
+} from '../common/model/ensemble.ts';
+import type { LinkState } from '../common/model/link.ts';
+import type { PeerReport, PortReport, Report } from '../common/model/report.ts';
 import { isConnectionToPeer } from './displayed-members.ts';
 import type { PageState } from './view.ts';
 

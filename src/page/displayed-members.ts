@@ -1,7 +1,11 @@
-import type { EnsembleMember } from '../../model/ensemble.ts';
-import { compareNames, createNameShortener, type NameShortener } from '../../model/member-names.ts';
-import type { PeerReport, Report } from '../../model/report.ts';
-import { formatRole } from '../../model/vocabulary.ts';
+import type { EnsembleMember } from '../common/model/ensemble.ts';
+import {
+  compareNames,
+  createNameShortener,
+  type NameShortener,
+} from '../common/model/member-names.ts';
+import type { PeerReport, Report } from '../common/model/report.ts';
+import { formatRole } from '../common/model/vocabulary.ts';
 import { findDisplayedLeaders, getMemberState } from './member-states.ts';
 import type { DisplayedVoterState } from './timeline.ts';
 import type { PageState } from './view.ts';

@@ -2,7 +2,7 @@
  * Records what the status page must remember about the other members: their pod names, and changes
  * of the leader and of their states. Like `timeline.ts`, it is loaded at startup.
  */
-import type { EnsembleView } from '../../model/ensemble.ts';
+import type { EnsembleView } from '../common/model/ensemble.ts';
 import { type EnsembleSnapshot, findDisplayedLeaders, getMemberState } from './member-states.ts';
 import type { DisplayedVoterState } from './timeline.ts';
 

@@ -1,4 +1,4 @@
-import type { CheckStatus, Severity, Verdict } from '../../model/report.ts';
+import type { CheckStatus, Severity, Verdict } from '../common/model/report.ts';
 import { createUnescapedMarkup, type Markup, markup } from './markup.ts';
 
 /**

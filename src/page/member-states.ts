@@ -1,8 +1,9 @@
 /** Decides which member the status page shows as the leader, and in which state it shows each member. */
-import type { EnsembleMember, EnsembleView } from '../../model/ensemble.ts';
-import type { Profile } from '../../model/profile.ts';
-import type { Report } from '../../model/report.ts';
-import { findLeaders } from '../../quorum/ensemble/leaders.ts';
+
+import { findLeaders } from '../agent/quorum/ensemble/leaders.ts';
+import type { EnsembleMember, EnsembleView } from '../common/model/ensemble.ts';
+import type { Profile } from '../common/model/profile.ts';
+import type { Report } from '../common/model/report.ts';
 import { type DisplayedVoterState, getVoterState } from './timeline.ts';
 
 export interface EnsembleSnapshot {

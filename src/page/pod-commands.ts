@@ -1,9 +1,9 @@
 import { isIPv4 } from 'node:net';
-import type { EnsembleMember } from '../../model/ensemble.ts';
-import { stripDomain } from '../../model/member-names.ts';
-import type { Report } from '../../model/report.ts';
-import { isLoopback } from '../../model/socket.ts';
-import { formatNamespaceFlag } from '../../util/pure/shell.ts';
+import type { EnsembleMember } from '../common/model/ensemble.ts';
+import { stripDomain } from '../common/model/member-names.ts';
+import type { Report } from '../common/model/report.ts';
+import { isLoopback } from '../common/model/socket.ts';
+import { formatNamespaceFlag } from '../common/util/pure/shell.ts';
 import { renderCopyableCommand } from './components.ts';
 import { type Markup, markup } from './markup.ts';
 

@@ -1,5 +1,5 @@
-import { getFirstDnsLabel } from '../../model/member-names.ts';
-import type { Report, Verdict } from '../../model/report.ts';
+import { getFirstDnsLabel } from '../common/model/member-names.ts';
+import type { Report, Verdict } from '../common/model/report.ts';
 import { renderDocument } from './document.ts';
 import { createFaviconUrl, type DisplayStatus, PAGE_TITLE_STATUS_SYMBOLS } from './icons.ts';
 import { createUnescapedMarkup, type Markup, markup } from './markup.ts';

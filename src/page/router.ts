@@ -1,6 +1,6 @@
 import { Router } from 'express';
-import type { Report } from '../../model/report.ts';
-import { memoizeLast } from '../../util/pure/collections.ts';
+import type { Report } from '../common/model/report.ts';
+import { memoizeLast } from '../common/util/pure/collections.ts';
 import { renderPage, renderPageUpdate } from './render.ts';
 import { sendHtml } from './send-html.ts';
 import { createLiveUpdateHandler, STREAM_LIMITS, type StreamLimits } from './stream.ts';

@@ -1,5 +1,5 @@
 import type { RequestHandler } from 'express';
-import { createEventStreams } from '../event-streams.ts';
+import { createEventStreams } from '../agent/http/event-streams.ts';
 import type { PageUpdate } from './render.ts';
 import type { StatusPageDataProvider } from './view.ts';
 

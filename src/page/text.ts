@@ -1,11 +1,11 @@
-import type { LinkStatus } from '../../model/ensemble.ts';
-import type { Profile } from '../../model/profile.ts';
-import { describeReadiness } from '../../model/readiness.ts';
-import type { CheckStatus, Finding, MemberRole, Report } from '../../model/report.ts';
-import type { ServerFault } from '../../model/vocabulary.ts';
-import { groupFindingsByCause } from '../../problems/finding-groups.ts';
-import { hasFindingTrait } from '../../problems/findings.ts';
-import { canReadSockets } from '../health.ts';
+import { canReadSockets } from '../agent/http/health.ts';
+import type { LinkStatus } from '../common/model/ensemble.ts';
+import type { Profile } from '../common/model/profile.ts';
+import { describeReadiness } from '../common/model/readiness.ts';
+import type { CheckStatus, Finding, MemberRole, Report } from '../common/model/report.ts';
+import type { ServerFault } from '../common/model/vocabulary.ts';
+import { groupFindingsByCause } from '../common/problems/finding-groups.ts';
+import { hasFindingTrait } from '../common/problems/findings.ts';
 import type { DisplayStatus } from './icons.ts';
 
 export const CONNECTION_STATUS_LABELS: Readonly<Record<LinkStatus, string>> = {

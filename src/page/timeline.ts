@@ -3,9 +3,9 @@
  * `view.ts` are loaded at startup, because recording must begin before anyone opens the page. The
  * page's other modules are loaded on the first request.
  */
-import type { MemberReport, PeerResponse } from '../../model/evidence.ts';
-import type { Report } from '../../model/report.ts';
-import type { VoterState } from '../../model/vocabulary.ts';
+import type { MemberReport, PeerResponse } from '../common/model/evidence.ts';
+import type { Report } from '../common/model/report.ts';
+import type { VoterState } from '../common/model/vocabulary.ts';
 
 export const TIMELINE_RETENTION_SECONDS = 30 * 60;
 /** If no report arrives for this long, the timeline shows a gap instead of the last status. */

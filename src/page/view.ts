@@ -1,10 +1,10 @@
-import type { SidecarStateReader } from '../../model/agent-view.ts';
-import type { EnsembleView } from '../../model/ensemble.ts';
-import type { QueryResults } from '../../model/evidence.ts';
-import type { Profile } from '../../model/profile.ts';
-import type { Report } from '../../model/report.ts';
-import type { Transition } from '../../model/transition.ts';
-import { buildEnsembleView } from '../../quorum/ensemble/view.ts';
+import { buildEnsembleView } from '../agent/quorum/ensemble/view.ts';
+import type { SidecarStateReader } from '../common/model/agent-view.ts';
+import type { EnsembleView } from '../common/model/ensemble.ts';
+import type { QueryResults } from '../common/model/evidence.ts';
+import type { Profile } from '../common/model/profile.ts';
+import type { Report } from '../common/model/report.ts';
+import type { Transition } from '../common/model/transition.ts';
 import {
   EMPTY_ENSEMBLE_HISTORY,
   type EnsembleHistory,

@@ -1,44 +1,44 @@
 import { isDeepStrictEqual } from 'node:util';
-import {
-  listObservers,
-  listOtherMembers,
-  listPeerHostNames,
-  type MemberContext,
-} from '../../agent/current-members.ts';
-import { needsFrequentDnsPolling } from '../../agent/dns-interval.ts';
-import type { PodEnvironmentProvider, SocketScanOutcome } from '../../agent/loop.ts';
-import { selectPeersToPoll } from '../../agent/peer-selection.ts';
-import { createStatusPollers, type StatusPollers } from '../../agent/pollers.ts';
-import { createDnsCheck, type DnsCheck } from '../../agent/stop/dns-check.ts';
-import type { CertificateWatcherDependencies } from '../../collectors/certificate.ts';
+import { hasEnvoyAdmin, type ServeCommandSettings } from '../agent/config/settings.ts';
+import type { CertificateWatcherDependencies } from '../agent/evidence/certificate.ts';
 import {
   createClusterDnsLookup,
   createDnsOriginTest,
   createDnsPoller,
   createMissingPodCheck,
-} from '../../collectors/dns.ts';
-import { watchNetworkInterfaces } from '../../collectors/interfaces.ts';
-import { createNodeLoadReader } from '../../collectors/node-load.ts';
-import { probePort } from '../../collectors/port-test.ts';
-import { listAdminPorts } from '../../collectors/server/hosts.ts';
-import { watchMembersFile } from '../../collectors/zookeeper/members-file.ts';
-import { hasEnvoyAdmin, type ServeCommandSettings } from '../../config/settings.ts';
-import type { ScanError } from '../../model/agent-view.ts';
-import type { QueryableMember, QueryResults } from '../../model/evidence.ts';
+} from '../agent/evidence/dns.ts';
+import { watchNetworkInterfaces } from '../agent/evidence/interfaces.ts';
+import { createNodeLoadReader } from '../agent/evidence/node-load.ts';
+import { probePort } from '../agent/evidence/port-test.ts';
+import {
+  listObservers,
+  listOtherMembers,
+  listPeerHostNames,
+  type MemberContext,
+} from '../agent/loop/current-members.ts';
+import { needsFrequentDnsPolling } from '../agent/loop/dns-interval.ts';
+import type { PodEnvironmentProvider, SocketScanOutcome } from '../agent/loop/loop.ts';
+import { selectPeersToPoll } from '../agent/loop/peers/peer-selection.ts';
+import { createStatusPollers, type StatusPollers } from '../agent/loop/pollers.ts';
+import { listNeighborNames } from '../agent/quorum/members/neighbor-pod.ts';
+import { listOwnNames } from '../agent/quorum/members/own-names.ts';
+import { listNamesToResolve } from '../agent/quorum/members/resolve-members.ts';
+import type { ScanError } from '../common/model/agent-view.ts';
+import type { QueryableMember, QueryResults } from '../common/model/evidence.ts';
 import {
   listClientPorts,
   listPeerPorts,
   listStatusPorts,
   type Profile,
-} from '../../model/profile.ts';
-import type { NodeLoad } from '../../model/report.ts';
-import { listMemberHostNames, listServerHostNames } from '../../model/server-status.ts';
-import type { Address, Endpoint } from '../../model/socket.ts';
-import { listNeighborNames } from '../../quorum/members/neighbor-pod.ts';
-import { listOwnNames } from '../../quorum/members/own-names.ts';
-import { listNamesToResolve } from '../../quorum/members/resolve-members.ts';
-import { alignDelayMs, hasIntervalPassed } from '../../util/pure/aligned-timers.ts';
-import { getErrorMessage } from '../../util/pure/errors.ts';
+} from '../common/model/profile.ts';
+import type { NodeLoad } from '../common/model/report.ts';
+import { listMemberHostNames, listServerHostNames } from '../common/model/server-status.ts';
+import type { Address, Endpoint } from '../common/model/socket.ts';
+import { alignDelayMs, hasIntervalPassed } from '../common/util/pure/aligned-timers.ts';
+import { getErrorMessage } from '../common/util/pure/errors.ts';
+import { createDnsCheck, type DnsCheck } from '../hold/dns-check.ts';
+import { listAdminPorts } from '../systems/shared/status/hosts.ts';
+import { watchMembersFile } from '../systems/zookeeper/members/members-file.ts';
 import {
   createEnvoyAdminClient,
   createPeerSidecarClient,
@@ -361,6 +361,6 @@ async function openCertificateSource(
   dependencies: CertificateWatcherDependencies,
 ) {
   if (path === null) return { certificate: () => null, poll: () => Promise.resolve() };
-  const { watchCertificate } = await import('../../collectors/certificate.ts');
+  const { watchCertificate } = await import('../agent/evidence/certificate.ts');
   return watchCertificate(path, dependencies);
 }

@@ -1,6 +1,6 @@
-import { createMetricCounterRecorder, type MetricCounterRecorder } from '../../agent/totals.ts';
-import type { ServeCommandSettings } from '../../config/settings.ts';
-import type { ScanError } from '../../model/agent-view.ts';
+import type { ServeCommandSettings } from '../agent/config/settings.ts';
+import { createMetricCounterRecorder, type MetricCounterRecorder } from '../agent/loop/totals.ts';
+import type { ScanError } from '../common/model/agent-view.ts';
 import { createDeduplicatingWarningLogger, type SidecarLogger } from './log.ts';
 
 /** The settings, clock, log and error counters that all parts of the sidecar share. */

@@ -1,7 +1,7 @@
-import type { Agent } from '../../agent/loop.ts';
-import type { HealthTransitionHistory } from '../../agent/transitions.ts';
-import type { StopRequestHandler } from '../../http/stop-allowed.ts';
-import type { EvaluationSettings } from '../../model/settings.ts';
+import type { Agent } from '../agent/loop/loop.ts';
+import type { HealthTransitionHistory } from '../agent/loop/transitions.ts';
+import type { EvaluationSettings } from '../common/model/settings.ts';
+import type { StopRequestHandler } from '../hold/stop-allowed.ts';
 import type { Collectors } from './collectors.ts';
 import type { SidecarContext } from './context.ts';
 import { createHttpHandlers, type HttpListeners, openHttpListeners } from './listeners.ts';
@@ -15,7 +15,7 @@ interface HttpSources {
   readonly stops: StopRequestHandler;
 }
 
-/** Serves the routes of http/app.ts with the configured TLS and authentication. */
+/** Serves the routes of agent/http/app.ts with the configured TLS and authentication. */
 export async function serveHttp(
   { command, log, dropped, logError, onError }: SidecarContext,
   sources: HttpSources,

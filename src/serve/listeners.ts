@@ -1,24 +1,24 @@
 import type { RequestListener } from 'node:http';
 import { Router } from 'express';
-import type { Agent } from '../../agent/loop.ts';
-import type { HealthTransitionHistory } from '../../agent/transitions.ts';
-import type { ServeCommandSettings } from '../../config/settings.ts';
-import { createEnsembleApiRouter } from '../../http/api.ts';
+import type { ServeCommandSettings } from '../agent/config/settings.ts';
+import { createEnsembleApiRouter } from '../agent/http/api.ts';
 import {
   createHealthApp,
   createSidecarHttpApp,
   type SidecarHttpAppOptions,
-} from '../../http/app.ts';
+} from '../agent/http/app.ts';
+import { createPeerReportPollingRouter } from '../agent/http/report-channel.ts';
+import { type HttpServer, type ServerFactory, startHttpServer } from '../agent/http/server.ts';
+import type { Agent } from '../agent/loop/loop.ts';
+import type { HealthTransitionHistory } from '../agent/loop/transitions.ts';
+import { listCheckNames } from '../agent/report/checks.ts';
+import { buildEnsembleStatusDocument } from '../common/model/ensemble.ts';
+import { readPackageVersion } from '../common/util/version.ts';
 import {
   combineLatestMemberReports,
   createStatusPageDataProvider,
   type StatusPageDependencies,
-} from '../../http/page/view.ts';
-import { createPeerReportPollingRouter } from '../../http/report-channel.ts';
-import { type HttpServer, type ServerFactory, startHttpServer } from '../../http/server.ts';
-import { buildEnsembleStatusDocument } from '../../model/ensemble.ts';
-import { listCheckNames } from '../../report/checks.ts';
-import { readPackageVersion } from '../../util/version.ts';
+} from '../page/view.ts';
 import type { Collectors } from './collectors.ts';
 
 interface Apps {
@@ -121,11 +121,11 @@ export function createHttpHandlers(sources: AppDependencies): Apps {
       ),
       page: Router().use(
         createLazyRouter(['/', '/api/v1/stream'], async () =>
-          (await import('../../http/page/router.ts')).createPageRouter(page),
+          (await import('../page/router.ts')).createPageRouter(page),
         ),
         createLazyRouter(['/runbook', '/runbook/:code'], async () => {
-          const { createRunbookRouter } = await import('../../http/runbook/router.ts');
-          const { PROFILES_WITH_LOGS } = await import('../../profiles/logs/index.ts');
+          const { createRunbookRouter } = await import('../page/runbook/router.ts');
+          const { PROFILES_WITH_LOGS } = await import('../systems/logs.ts');
           return createRunbookRouter({
             builtInProfiles: [...PROFILES_WITH_LOGS.values()],
             profile: { ...PROFILES_WITH_LOGS.get(profile.name), ...profile },

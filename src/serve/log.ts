@@ -1,18 +1,18 @@
 import { constants, fstatSync, openSync, Utf8Stream } from 'node:fs';
 import { type Logger, pino, stdTimeFunctions } from 'pino';
-import type { Agent } from '../../agent/loop.ts';
-import { ABSENT_FINDING_CODE, type HealthTransitionHistory } from '../../agent/transitions.ts';
-import type { ServeCommandSettings } from '../../config/settings.ts';
-import type { Finding, Report } from '../../model/report.ts';
+import type { ServeCommandSettings } from '../agent/config/settings.ts';
+import type { Agent } from '../agent/loop/loop.ts';
+import { ABSENT_FINDING_CODE, type HealthTransitionHistory } from '../agent/loop/transitions.ts';
+import { UNKNOWN_SIZE_REASON } from '../agent/quorum/local/in-quorum.ts';
+import { COLD_START_REASON } from '../agent/report/cold-start.ts';
+import type { Finding, Report } from '../common/model/report.ts';
 import {
   formatTransitionValue,
   isNotableTransition,
   type Transition,
-} from '../../model/transition.ts';
-import { groupFindingsByCause, SYMPTOMS_HEADING } from '../../problems/finding-groups.ts';
-import { UNKNOWN_SIZE_REASON } from '../../quorum/local/in-quorum.ts';
-import { COLD_START_REASON } from '../../report/cold-start.ts';
-import { escapeControlCharacters } from '../../util/terminal.ts';
+} from '../common/model/transition.ts';
+import { groupFindingsByCause, SYMPTOMS_HEADING } from '../common/problems/finding-groups.ts';
+import { escapeControlCharacters } from '../common/util/terminal.ts';
 
 export type Log = Logger;
 

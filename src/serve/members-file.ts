@@ -1,9 +1,9 @@
 /** Loads `--members-file` for the sidecar, which can start before the server has written that file. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { waitUntilFileStopsChanging } from '../../collectors/zookeeper/members-file.ts';
-import type { ServeCommandSettings } from '../../config/settings.ts';
-import { getErrorMessage } from '../../util/pure/errors.ts';
-import { applyMembersFile } from '../shared/apply-members-file.ts';
+import { applyMembersFile } from '../agent/config/apply-members-file.ts';
+import type { ServeCommandSettings } from '../agent/config/settings.ts';
+import { getErrorMessage } from '../common/util/pure/errors.ts';
+import { waitUntilFileStopsChanging } from '../systems/zookeeper/members/members-file.ts';
 
 const RETRY_INTERVAL_MS = 1_000;
 

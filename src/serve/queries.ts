@@ -2,23 +2,23 @@
 // other members' sidecars. Each returns null unless `--ask` enables that query. Large clients
 // are imported dynamically, so that they take no memory if they are unused.
 
-import type { EnvoyQueries } from '../../agent/envoy-poller.ts';
+import { addServerLogin } from '../agent/config/server-login.ts';
+import type { ServeCommandSettings } from '../agent/config/settings.ts';
+import { isServerStatusQueryEnabled } from '../agent/config/settings.ts';
+import type * as Peers from '../agent/evidence/peers/peers.ts';
+import { probePort } from '../agent/evidence/port-test.ts';
+import { createUnacceptedRequestLimiter } from '../agent/evidence/server/unaccepted.ts';
+import type { EnvoyQueries } from '../agent/loop/mesh/envoy-poller.ts';
 import {
   createElectionPortCheck,
   type ElectionCheckDependencies,
   type ElectionPortCheck,
-} from '../../agent/stop/election-check.ts';
-import type { HttpClientConfig } from '../../collectors/client-connection.ts';
-import type * as Peers from '../../collectors/peers.ts';
-import { probePort } from '../../collectors/port-test.ts';
-import type { ServerResponse } from '../../collectors/server/adapter.ts';
-import type { LocalListeners } from '../../collectors/server/hosts.ts';
-import { createUnacceptedRequestLimiter } from '../../collectors/server/unaccepted.ts';
-import type { ServeCommandSettings } from '../../config/settings.ts';
-import { isServerStatusQueryEnabled } from '../../config/settings.ts';
-import { getTestedPort } from '../../model/test-connection.ts';
-import { memoizeLast } from '../../util/pure/collections.ts';
-import { addServerLogin } from '../shared/server-login.ts';
+} from '../agent/loop/peers/election-check.ts';
+import type { HttpClientConfig } from '../common/io/client-connection.ts';
+import { getTestedPort } from '../common/model/test-connection.ts';
+import { memoizeLast } from '../common/util/pure/collections.ts';
+import type { ServerResponse } from '../systems/shared/status/adapter.ts';
+import type { LocalListeners } from '../systems/shared/status/hosts.ts';
 
 /**
  * Called with the error message if a file with client TLS settings and credentials has changed but
@@ -46,7 +46,7 @@ export async function loadServerStatusClient(
   const { profile, isStatusOptional = false } = command.evaluation;
   if (profile.status === undefined || !isServerStatusQueryEnabled(command)) return null;
   const { buildLocalServerTarget, loadStatusAdapter } = await import(
-    '../../collectors/server/query.ts'
+    '../agent/evidence/server/query.ts'
   );
   const { ask, serverStatusPort } = command;
   const adapter = await loadStatusAdapter(profile.status, {
@@ -81,7 +81,9 @@ export async function createPeerSidecarClient(
   onError: ReloadErrorHandler,
 ): Promise<typeof Peers.queryPeers | null> {
   if (!ask.includes('peers')) return null;
-  const queryPeers = (await import('../../collectors/peer-pool.ts')).createPeerConnectionPool();
+  const queryPeers = (
+    await import('../agent/evidence/peers/peer-pool.ts')
+  ).createPeerConnectionPool();
   const getClient = await openClientConfig(peerClientConfig, onError);
   return async (targets, limits) => queryPeers(targets, limits, await getClient());
 }
@@ -105,7 +107,7 @@ export function createPortTester(port: number): ElectionCheckDependencies['probe
 /** The client's modules are loaded by its first request, because many pods have no proxy. */
 export function createEnvoyAdminClient({ ask }: ServeCommandSettings): EnvoyQueries | null {
   if (!ask.includes('envoy')) return null;
-  const load = () => import('../../collectors/envoy/admin.ts');
+  const load = () => import('../agent/evidence/mesh/admin.ts');
   return {
     all: async (query) => (await load()).queryEnvoy(query),
     failures: async (query) => (await load()).queryConnectFailures(query),
@@ -121,7 +123,7 @@ async function openClientConfig(
   onError: ReloadErrorHandler,
 ): Promise<() => Promise<HttpClientConfig | undefined>> {
   if (path === null) return () => Promise.resolve(undefined);
-  const { watchClientConfig } = await import('../../collectors/peer-client.ts');
+  const { watchClientConfig } = await import('../agent/evidence/peers/peer-client.ts');
   const config = await watchClientConfig(path, onError);
   return async () => {
     await config.poll();

@@ -1,12 +1,13 @@
 /** Connects the polling loop to the kernel's socket table and to real timers. */
-import { type Agent, type AgentDependencies, createAgent } from '../../agent/loop.ts';
-import { trackOutboundConnections } from '../../agent/outbound-connections.ts';
-import { isLocalProcfsPath } from '../../config/settings.ts';
-import { assertSocketTableReadable, detectLinuxOrGvisor } from '../../sockets/proc.ts';
-import { openSocketSource } from '../../sockets/source.ts';
-import type { SocketSource } from '../../sockets/table.ts';
-import { createCpuMeter } from '../../sockets/timing.ts';
-import { alignDelayMs } from '../../util/pure/aligned-timers.ts';
+
+import { isLocalProcfsPath } from '../agent/config/settings.ts';
+import { type Agent, type AgentDependencies, createAgent } from '../agent/loop/loop.ts';
+import { trackOutboundConnections } from '../agent/loop/outbound-connections.ts';
+import { assertSocketTableReadable, detectLinuxOrGvisor } from '../agent/sockets/proc.ts';
+import { openSocketSource } from '../agent/sockets/source.ts';
+import type { SocketSource } from '../agent/sockets/table.ts';
+import { createCpuMeter } from '../agent/sockets/timing.ts';
+import { alignDelayMs } from '../common/util/pure/aligned-timers.ts';
 import type { Collectors } from './collectors.ts';
 import type { SidecarContext } from './context.ts';
 import type { HttpListeners } from './listeners.ts';

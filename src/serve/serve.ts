@@ -1,9 +1,9 @@
 /** The sidecar: it reads the pod's socket table in a loop, and serves the result as metrics and health. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { trackHealthTransitions } from '../../agent/transitions.ts';
-import { findUnwrittenMembersFile } from '../../collectors/zookeeper/members-file.ts';
-import type { ServeCommandSettings } from '../../config/settings.ts';
-import { getErrorMessage } from '../../util/pure/errors.ts';
+import type { ServeCommandSettings } from '../agent/config/settings.ts';
+import { trackHealthTransitions } from '../agent/loop/transitions.ts';
+import { getErrorMessage } from '../common/util/pure/errors.ts';
+import { findUnwrittenMembersFile } from '../systems/zookeeper/members/members-file.ts';
 import { createCollectors } from './collectors.ts';
 import { createSidecarContext } from './context.ts';
 import { serveHttp } from './http-service.ts';
@@ -97,7 +97,7 @@ async function start(
   warnIfProbeWouldDeadlock(agent, log);
   const stops = createStopCoordination(context, { agent, podContext, getListeners });
 
-  // Serve /metrics, /readyz and the other routes of http/app.ts from the latest report.
+  // Serve /metrics, /readyz and the other routes of agent/http/app.ts from the latest report.
   const http = await serveHttp(context, { agent, history, podContext, stops: stops.handler });
   listeners = http;
   for (const reason of command.ignored) log.warn({}, reason);

@@ -1,11 +1,11 @@
 /** Sets up the answers to `/stop-allowed`, and the test connections on which they rest. */
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Agent } from '../../agent/loop.ts';
-import type { LeaderPortTest } from '../../agent/stop/leader-port-test.ts';
-import { createPreStopCoordinator } from '../../agent/stop/stop-requests.ts';
-import { isServerStatusQueryEnabled } from '../../config/settings.ts';
-import type { StopRequestHandler } from '../../http/stop-allowed.ts';
-import { getQuorumPort } from '../../model/profile.ts';
+import { isServerStatusQueryEnabled } from '../agent/config/settings.ts';
+import type { Agent } from '../agent/loop/loop.ts';
+import type { LeaderPortTest } from '../agent/loop/mesh/leader-port-test.ts';
+import { getQuorumPort } from '../common/model/profile.ts';
+import type { StopRequestHandler } from '../hold/stop-allowed.ts';
+import { createPreStopCoordinator } from '../hold/stop-requests.ts';
 import type { Collectors } from './collectors.ts';
 import type { SidecarContext } from './context.ts';
 import type { HttpListeners } from './listeners.ts';

@@ -1,16 +1,16 @@
 /** Follows the listening ports and the server's answers, which identify the system that the pod runs. */
 import { isDeepStrictEqual } from 'node:util';
-import type { Profile } from '../../model/profile.ts';
-import { isReadable, type ServerStatus } from '../../model/server-status.ts';
-import type { SystemRecognition } from '../../model/settings.ts';
-import { formatPorts, overridePorts, type PortOverride } from '../../profiles/index.ts';
-import type { Listener } from '../../profiles/listening-ports.ts';
+import type { Listener } from '../agent/config/listening-ports.ts';
 import {
   describeMatch,
   isDefault,
   type Match,
   recognizeSystem,
-} from '../shared/recognize-system.ts';
+} from '../agent/loop/recognize-system.ts';
+import type { Profile } from '../common/model/profile.ts';
+import { isReadable, type ServerStatus } from '../common/model/server-status.ts';
+import type { SystemRecognition } from '../common/model/settings.ts';
+import { formatPorts, overridePorts, type PortOverride } from '../systems/index.ts';
 
 interface TrackerActions {
   readonly warn: (reason: string) => void;

@@ -1,10 +1,10 @@
 import type { RequestHandler } from 'express';
-import { type TextFileReader, watchFiles } from '../../collectors/file-watcher.ts';
-import type { ServeCommandSettings } from '../../config/settings.ts';
-import { UsageError } from '../../config/usage-error.ts';
-import type { TlsMaterial, TlsServerFactory } from '../../http/tls.ts';
-import type { TlsServerConfig, WebConfig } from '../../model/web-config.ts';
-import { getErrorMessage } from '../../util/pure/errors.ts';
+import type { ServeCommandSettings } from '../agent/config/settings.ts';
+import type { TlsMaterial, TlsServerFactory } from '../agent/http/tls.ts';
+import { UsageError } from '../common/input/usage-error.ts';
+import { type TextFileReader, watchFiles } from '../common/io/file-watcher.ts';
+import type { TlsServerConfig, WebConfig } from '../common/model/web-config.ts';
+import { getErrorMessage } from '../common/util/pure/errors.ts';
 
 /**
  * How often the `--web-config` file and the certificates that it references are checked for
@@ -59,7 +59,7 @@ export async function loadListenerSecurity(
       rejectTlsModeChange(path, current, next);
       rejectWeakerSettings(path, current.config, next.config);
       if (next.tls !== null) {
-        const { validatePemTexts } = await import('../../collectors/secret-files.ts');
+        const { validatePemTexts } = await import('../common/io/secret-files.ts');
         validatePemTexts(next.tls, `${path}: tls_server_config`);
       }
       return next;
@@ -75,7 +75,7 @@ export async function loadListenerSecurity(
     );
   }
   if (first.tls !== null)
-    maker = (await import('../../http/tls.ts')).createTlsServerFactory(first.tls);
+    maker = (await import('../agent/http/tls.ts')).createTlsServerFactory(first.tls);
   const timer = setInterval(() => void file.poll(), RELOAD_INTERVAL_MS).unref();
   return {
     maker,
@@ -139,7 +139,7 @@ async function createAuthenticator(
     createBasicAuth,
     createPasswordChecker,
     verifyPasswordInWorkerThread: verifyInThread,
-  } = await import('../../http/auth/passwords.ts');
+  } = await import('../agent/http/auth/passwords.ts');
   const checks = createPasswordChecker({
     verify: verifyInThread,
     nowMs: () => performance.now(),
@@ -160,8 +160,8 @@ interface LoadedWebConfig {
  * of these files is missing or invalid.
  */
 async function loadWebConfig(path: string, read: TextFileReader): Promise<LoadedWebConfig> {
-  const { readWebConfig } = await import('../../config/web-config.ts');
-  const { readSecretConfigText } = await import('../../collectors/secret-files.ts');
+  const { readWebConfig } = await import('../agent/config/web-config.ts');
+  const { readSecretConfigText } = await import('../common/io/secret-files.ts');
   const config = readWebConfig(path, await readSecretConfigText(path, read));
   return {
     config,
@@ -175,7 +175,7 @@ async function readTlsMaterial(
   read: TextFileReader,
 ): Promise<TlsMaterial> {
   const { cert, key, clientCa } = config;
-  const { readSecretText } = await import('../../collectors/secret-files.ts');
+  const { readSecretText } = await import('../common/io/secret-files.ts');
   const where = `${path}: tls_server_config`;
   const material: TlsMaterial = {
     config,
@@ -183,7 +183,7 @@ async function readTlsMaterial(
     key: await readSecretText(key, read, `${where}.key_file`),
     ca: clientCa === null ? null : await readSecretText(clientCa, read, `${where}.client_ca_file`),
   };
-  const { validateTlsMaterial } = await import('../../http/tls.ts');
+  const { validateTlsMaterial } = await import('../agent/http/tls.ts');
   try {
     validateTlsMaterial(material);
   } catch (error) {

@@ -1,5 +1,5 @@
-import { OBSERVER_RELAY_PORT_ROLE } from '../../model/profile.ts';
-import type { ContainerMatcher, DetectionRules } from './detection-types.ts';
+import { OBSERVER_RELAY_PORT_ROLE } from '../common/model/profile.ts';
+import type { ContainerMatcher, DetectionRules } from './shared/detection.ts';
 
 /**
  * A regular expression fragment that captures the host name in an entry of a server's member list.

@@ -1,20 +1,24 @@
-import { listConfigurablePorts, OBSERVER_RELAY_PORT_ROLE, type Profile } from '../model/profile.ts';
-import { cassandra } from './cassandra.ts';
-import { clickhouseKeeper } from './clickhouse-keeper.ts';
-import { consul } from './consul.ts';
-import { elasticsearch } from './elasticsearch.ts';
-import { etcd } from './etcd.ts';
-import { galera } from './galera.ts';
-import { hazelcast } from './hazelcast.ts';
-import { kafkaKraft } from './kafka-kraft.ts';
-import { nats } from './nats.ts';
-import { nifi } from './nifi.ts';
-import { opensearch } from './opensearch.ts';
-import { rabbitmq } from './rabbitmq.ts';
-import { redisCluster } from './redis-cluster.ts';
-import { redisSentinel } from './redis-sentinel.ts';
-import { vault } from './vault.ts';
-import { zookeeper } from './zookeeper.ts';
+import {
+  listConfigurablePorts,
+  OBSERVER_RELAY_PORT_ROLE,
+  type Profile,
+} from '../common/model/profile.ts';
+import { cassandra } from './cassandra/profile.ts';
+import { clickhouseKeeper } from './clickhouse-keeper/profile.ts';
+import { consul } from './consul/profile.ts';
+import { elasticsearch } from './elasticsearch/profile.ts';
+import { etcd } from './etcd/profile.ts';
+import { galera } from './galera/profile.ts';
+import { hazelcast } from './hazelcast/profile.ts';
+import { kafkaKraft } from './kafka-kraft/profile.ts';
+import { nats } from './nats/profile.ts';
+import { nifi } from './nifi/profile.ts';
+import { opensearch } from './opensearch/profile.ts';
+import { rabbitmq } from './rabbitmq/profile.ts';
+import { redisCluster } from './redis-cluster/profile.ts';
+import { redisSentinel } from './redis-sentinel/profile.ts';
+import { vault } from './vault/profile.ts';
+import { zookeeper } from './zookeeper/profile.ts';
 
 export const DEFAULT_PROFILE = zookeeper.name;
 

@@ -2,18 +2,18 @@
  * The log rules of the built-in profiles. The sidecar reads no log, so it loads this folder only for a
  * request to `/runbook`.
  */
-import type { LogRules } from '../../model/log-schema.ts';
-import type { Profile } from '../../model/profile.ts';
-import { PROFILES } from '../index.ts';
-import { CASSANDRA_LOG_RULES } from './cassandra.ts';
-import { CLICKHOUSE_KEEPER_LOG_RULES } from './clickhouse-keeper.ts';
-import { createSearchLogRules } from './elasticsearch.ts';
-import { ETCD_LOG_RULES } from './etcd.ts';
-import { KAFKA_LOG_RULES } from './kafka.ts';
-import { NIFI_LOG_RULES } from './nifi.ts';
-import { RABBITMQ_LOG_RULES } from './rabbitmq.ts';
-import { REDIS_CLUSTER_LOG_RULES, REDIS_SENTINEL_LOG_RULES } from './redis.ts';
-import { ZOOKEEPER_LOG_RULES } from './zookeeper.ts';
+import type { LogRules } from '../common/model/log-schema.ts';
+import type { Profile } from '../common/model/profile.ts';
+import { CASSANDRA_LOG_RULES } from './cassandra/logs.ts';
+import { CLICKHOUSE_KEEPER_LOG_RULES } from './clickhouse-keeper/logs.ts';
+import { createSearchLogRules } from './elasticsearch/logs.ts';
+import { ETCD_LOG_RULES } from './etcd/logs.ts';
+import { PROFILES } from './index.ts';
+import { KAFKA_LOG_RULES } from './kafka-kraft/logs.ts';
+import { NIFI_LOG_RULES } from './nifi/logs.ts';
+import { RABBITMQ_LOG_RULES } from './rabbitmq/logs.ts';
+import { REDIS_CLUSTER_LOG_RULES, REDIS_SENTINEL_LOG_RULES } from './shared/redis/logs.ts';
+import { ZOOKEEPER_LOG_RULES } from './zookeeper/logs.ts';
 
 const LOG_RULES: Readonly<Record<string, LogRules>> = {
   zookeeper: ZOOKEEPER_LOG_RULES,

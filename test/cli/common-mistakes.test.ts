@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { readDiagnoseArguments } from '../../src/commands/diagnose/arguments.ts';
-import { inject } from '../../src/commands/inject/inject.ts';
-import { readRolloutArguments } from '../../src/commands/rollout/arguments.ts';
-import { readPackageVersion } from '../../src/util/version.ts';
-import { invoke } from '../config/invocation.ts';
+import { readDiagnoseArguments } from '../../src/cli/diagnose/arguments.ts';
+import { inject } from '../../src/cli/inject/inject.ts';
+import { readRolloutArguments } from '../../src/cli/rollout/arguments.ts';
+import { readPackageVersion } from '../../src/common/util/version.ts';
+import { invoke } from '../agent/config/invocation.ts';
 import { buildProgram } from '../support/built-program.ts';
 
 test('diagnose says that it needs one namespace', async () => {

@@ -5,12 +5,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
-import { diagnosisSchema } from '../../src/cli/inspection/analyze/schema.ts';
-import { createStatefulSet } from '../cli/inspection/fake-cluster.ts';
-import { SERVER, writeKubectl } from '../cli/inspection/kubectl-executable.ts';
+import { diagnosisSchema } from '../../src/cli/diagnose/analyze/schema.ts';
 import { buildProgram } from '../support/built-program.ts';
 import { makeFifo } from '../support/pipe.ts';
 import { buildTestProgramArguments } from '../support/programs.ts';
+import { createStatefulSet } from './diagnose/fake-cluster.ts';
+import { SERVER, writeKubectl } from './diagnose/kubectl-executable.ts';
 
 const built = buildProgram();
 
@@ -21,7 +21,7 @@ test('a thread that is blocked on a pipe does not delay the exit', (t) => {
   makeFifo(pipe);
   const { status, signal, error } = spawnSync(
     process.execPath,
-    [...buildTestProgramArguments('commands/exiting-program.ts'), pipe, '7'],
+    [...buildTestProgramArguments('cli/exiting-program.ts'), pipe, '7'],
     { timeout: 30_000, killSignal: 'SIGABRT' },
   );
   assert.equal(error, undefined);

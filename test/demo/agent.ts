@@ -1,8 +1,8 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
-import type { Report } from '../../src/model/report.ts';
-import { reportSchema } from '../../src/model/report-schema.ts';
+import type { Report } from '../../src/common/model/report.ts';
+import { reportSchema } from '../../src/common/model/report-schema.ts';
 import { IMAGE_FLAGS } from '../support/image-flags.ts';
 import type { Ports } from './member.ts';
 

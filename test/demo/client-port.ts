@@ -1,7 +1,7 @@
 /** Answers on a stand-in's client port like a ZooKeeper server that allows `srvr`, `mntr` and `hash`. */
 import type { Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { prefixLength } from '../../src/collectors/server/connection.ts';
+import { prefixLength } from '../../src/systems/shared/status/connection.ts';
 import type { ClientHandler, Mode, Ports } from './member.ts';
 
 /** What all servers of the ensemble have in common. */

@@ -5,7 +5,7 @@ import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { STATES } from '../http/page/states.ts';
+import { STATES } from '../page/states.ts';
 import { buildProgram } from '../support/built-program.ts';
 import { eventually } from '../support/eventually.ts';
 import { SKIP_WITHOUT_UNSHARE, UNSHARE_ARGS } from '../support/isolated-network.ts';

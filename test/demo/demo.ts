@@ -3,7 +3,7 @@
  * and then injects the faults in `scenarios.ts`.
  */
 import { existsSync } from 'node:fs';
-import { getErrorMessage } from '../../src/util/pure/errors.ts';
+import { getErrorMessage } from '../../src/common/util/pure/errors.ts';
 import { type Agent, startAgent } from './agent.ts';
 import { createClientHandler, readClockMs } from './client-port.ts';
 import type { Member } from './member.ts';

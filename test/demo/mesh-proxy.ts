@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
-import { createFakeAdmin, type FakeAdminResponses } from '../collectors/envoy/fake-admin.ts';
-import { readEnvoyFixture } from '../collectors/envoy/fixture.ts';
+import { createFakeAdmin, type FakeAdminResponses } from '../agent/evidence/mesh/fake-admin.ts';
+import { readEnvoyFixture } from '../agent/evidence/mesh/fixture.ts';
 import type { Ports } from './member.ts';
 import type { StandIn } from './stand-in.ts';
 

@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Report } from '../../src/model/report.ts';
+import type { Report } from '../../src/common/model/report.ts';
 import type { Agent } from './agent.ts';
 import type { DemoOptions } from './options.ts';
 import { isHealthy, SCENARIOS, type Scenario, type ScenarioContext } from './scenarios.ts';

@@ -1,5 +1,5 @@
-import type { Report } from '../../src/model/report.ts';
-import type { FindingCode } from '../../src/problems/findings.ts';
+import type { Report } from '../../src/common/model/report.ts';
+import type { FindingCode } from '../../src/common/problems/findings.ts';
 import type { FreezableMember } from './member-process.ts';
 import { startFaultyProxy } from './mesh-proxy.ts';
 import type { StandIn } from './stand-in.ts';

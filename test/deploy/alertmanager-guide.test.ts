@@ -7,7 +7,7 @@ import { dirname, join } from 'node:path';
 import test, { type TestContext } from 'node:test';
 import { parse, stringify } from 'yaml';
 import * as z from 'zod';
-import { readCodeBlocks, readSection } from '../cluster/harness/manual.ts';
+import { readCodeBlocks, readSection } from '../extended/cluster/harness/manual.ts';
 import { eventually } from '../support/eventually.ts';
 import { freePort } from '../support/free-port.ts';
 import { startProgram } from '../support/programs.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'node:test';
-import { queryAtEachEvaluation } from '../lab/accuracy/alerts/evaluate.ts';
+import { queryAtEachEvaluation } from '../extended/lab/accuracy/alerts/evaluate.ts';
 import { skipWithout } from '../support/tools.ts';
 import { expandVariables, listDashboardQueries } from './dashboard-queries.ts';
 import { deployFolder } from './render.ts';

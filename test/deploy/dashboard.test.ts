@@ -7,7 +7,7 @@ import { generateDashboardFiles } from '../../deploy/generate/grafana/generate.t
 import { buildRecordingRules } from '../../deploy/generate/prometheus/records.ts';
 import { buildAlerts } from '../../deploy/generate/prometheus/rules.ts';
 import { DEFAULT_SETTINGS, parseGeneratorArgs } from '../../deploy/generate/prometheus/settings.ts';
-import { FINDING_CODES } from '../../src/problems/findings.ts';
+import { FINDING_CODES } from '../../src/common/problems/findings.ts';
 import { extractQueries } from './extract-queries.ts';
 import { findUnknownNames } from './queries.ts';
 import { deployFolder } from './render.ts';

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import { parseStatefulSetManifests } from '../../src/cli/kubernetes/objects.ts';
-import { parseQuantity } from '../../src/cli/kubernetes/quantity.ts';
+import { parseStatefulSetManifests } from '../../src/cli/kubectl/objects.ts';
+import { parseQuantity } from '../../src/cli/kubectl/quantity.ts';
 
 function readExample(name: string): string {
   return readFileSync(new URL(`../../deploy/examples/zookeeper/${name}`, import.meta.url), 'utf8');

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { parse } from 'yaml';
 import * as z from 'zod';
-import { readEnvironment } from '../../src/config/sources.ts';
+import { readEnvironment } from '../../src/agent/config/sources.ts';
 import { deployFolder } from './render.ts';
 
 const GATES = [

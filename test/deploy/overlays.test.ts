@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'node:test';
+import { readProfileFile } from '../../src/agent/config/profile-file.ts';
 import {
   buildPreStopHook,
   PRE_STOP_GRACE_PERIOD_SECONDS,
   SIDECAR_HTTP_PORT,
-} from '../../src/cli/manifests/sidecar.ts';
-import { readProfileFile } from '../../src/config/profile-file.ts';
+} from '../../src/cli/inject/sidecar.ts';
 import { resolveSources } from '../released/kubelet-env.ts';
 import { skipWithout } from '../support/tools.ts';
 import {

@@ -1,5 +1,5 @@
-import { METRICS } from '../../src/http/metrics.ts';
-import { FINDING_CODES } from '../../src/problems/findings.ts';
+import { METRICS } from '../../src/agent/http/metrics.ts';
+import { FINDING_CODES } from '../../src/common/problems/findings.ts';
 
 /** Labels that scraping adds to every series. */
 const TARGET_LABELS = ['cluster', 'namespace', 'ensemble', 'pod', 'job', 'instance', 'container'];

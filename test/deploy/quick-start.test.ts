@@ -3,12 +3,12 @@ import { cpSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync 
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import test, { type TestContext } from 'node:test';
-import { readPackageVersion } from '../../src/util/version.ts';
+import { readPackageVersion } from '../../src/common/util/version.ts';
 import {
   readAlertRuleFile,
   readCodeBlocks,
   readPastedStatefulSet,
-} from '../cluster/harness/manual.ts';
+} from '../extended/cluster/harness/manual.ts';
 import { buildProgram } from '../support/built-program.ts';
 import { skipWithout, toolPath } from '../support/tools.ts';
 import { getContainer, getStatefulSet, readEnv } from './manifest.ts';

@@ -13,8 +13,8 @@ import {
   MEMBERS,
   type PodState,
   renderPodMetrics,
-} from '../fleet/pods.ts';
-import { serveTargets } from '../fleet/targets.ts';
+} from '../extended/fleet/pods.ts';
+import { serveTargets } from '../extended/fleet/targets.ts';
 import { startPrometheus } from '../support/prometheus.ts';
 import { speedUpRules } from '../support/quick-rules.ts';
 import { TimingError } from '../support/timing.ts';

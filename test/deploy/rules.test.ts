@@ -8,10 +8,10 @@ import { generateRuleFiles } from '../../deploy/generate/prometheus/generate.ts'
 import { buildRecordingRules } from '../../deploy/generate/prometheus/records.ts';
 import { DEFAULT_SETTINGS, parseGeneratorArgs } from '../../deploy/generate/prometheus/settings.ts';
 import { generateChartFiles } from '../../deploy/generate/scraping.ts';
-import { loadRunbook } from '../../src/http/runbook/lookup.ts';
-import { FINDING_CODES } from '../../src/problems/findings.ts';
-import { OUTAGE_REASONS } from '../../src/problems/outage-reasons.ts';
-import { PROFILES } from '../../src/profiles/index.ts';
+import { FINDING_CODES } from '../../src/common/problems/findings.ts';
+import { OUTAGE_REASONS } from '../../src/common/problems/outage-reasons.ts';
+import { loadRunbook } from '../../src/page/runbook/lookup.ts';
+import { PROFILES } from '../../src/systems/index.ts';
 import { findUnknownNames } from './queries.ts';
 import { deployFolder } from './render.ts';
 import { readSections } from './runbook.ts';

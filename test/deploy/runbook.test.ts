@@ -3,10 +3,10 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'node:test';
-import { PROBLEMS_BY_RUNBOOK_CHAPTER } from '../../src/cli/problems/causes.ts';
-import { FINDING_CODES } from '../../src/problems/findings.ts';
-import { OUTAGE_REASONS } from '../../src/problems/outage-reasons.ts';
-import { PROFILES } from '../../src/profiles/index.ts';
+import { PROBLEMS_BY_RUNBOOK_CHAPTER } from '../../src/cli/diagnose/problems/causes.ts';
+import { FINDING_CODES } from '../../src/common/problems/findings.ts';
+import { OUTAGE_REASONS } from '../../src/common/problems/outage-reasons.ts';
+import { PROFILES } from '../../src/systems/index.ts';
 import { deployFolder } from './render.ts';
 import { readSections, type Section } from './runbook.ts';
 

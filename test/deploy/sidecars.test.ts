@@ -10,8 +10,8 @@ import {
   buildSidecarContainer,
   SIDECAR_HTTP_PORT,
   SIDECAR_USER_ID,
-} from '../../src/cli/manifests/sidecar.ts';
-import { readPackageVersion } from '../../src/util/version.ts';
+} from '../../src/cli/inject/sidecar.ts';
+import { readPackageVersion } from '../../src/common/util/version.ts';
 import { deployFolder } from './render.ts';
 
 for (const [path, text] of generateSidecarFiles()) {

@@ -4,7 +4,7 @@ import { parse } from 'yaml';
 import * as z from 'zod';
 import { readPage } from '../../deploy/generate/docs/blocks.ts';
 
-const script = readPage('test/cluster/kind/up');
+const script = readPage('test/extended/cluster/kind/up');
 const [, kindVersion] = /\bkind (v\d+\.\d+\.\d+)/.exec(script) ?? [];
 const [, nodeVersion, nodeMinor] = /kindest\/node:(v1\.(\d+)\.\d+)@sha256:/.exec(script) ?? [];
 

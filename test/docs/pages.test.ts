@@ -4,11 +4,11 @@ import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import * as z from 'zod';
 import { readPage } from '../../deploy/generate/docs/blocks.ts';
-import { COMMANDS, listCommandOptions } from '../../src/config/options.ts';
-import { SCAN_ERRORS } from '../../src/model/agent-view.ts';
-import { PROFILES } from '../../src/profiles/index.ts';
-import { listCheckNames } from '../../src/report/checks.ts';
-import { invoke } from '../config/invocation.ts';
+import { COMMANDS, listCommandOptions } from '../../src/agent/config/options.ts';
+import { listCheckNames } from '../../src/agent/report/checks.ts';
+import { SCAN_ERRORS } from '../../src/common/model/agent-view.ts';
+import { PROFILES } from '../../src/systems/index.ts';
+import { invoke } from '../agent/config/invocation.ts';
 import { deployFolder } from '../deploy/render.ts';
 import { readAnchors, readLinks, readSections } from '../deploy/runbook.ts';
 
@@ -25,8 +25,8 @@ const PAGES = [
   ...readdirSync(deployFolder)
     .filter((name) => name.endsWith('.md'))
     .map((name) => `deploy/${name}`),
-  'test/cluster/README.md',
-  'test/lab/README.md',
+  'test/extended/cluster/README.md',
+  'test/extended/lab/README.md',
 ];
 
 const manifest = z

@@ -3,17 +3,17 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as z from 'zod';
 import { readPage } from '../../deploy/generate/docs/blocks.ts';
-import type { Report } from '../../src/model/report.ts';
+import type { Report } from '../../src/common/model/report.ts';
+import { createFakeView } from '../agent/http/sample-report.ts';
+import { serve } from '../agent/http/test-server.ts';
+import { capturedReports } from '../agent/report/captured-ensemble.ts';
 import {
   readCurlExamples,
   readInstallCommands,
   readPastedStatefulSet,
   readPortForwardCommand,
   readRemovalCommands,
-} from '../cluster/harness/manual.ts';
-import { createFakeView } from '../http/sample-report.ts';
-import { serve } from '../http/test-server.ts';
-import { capturedReports } from '../report/captured-ensemble.ts';
+} from '../extended/cluster/harness/manual.ts';
 
 async function loadFirstPod(moment: 'healthy' | 'two-down-12'): Promise<Report> {
   const [report] = await capturedReports(`none-basic/${moment}`);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readPage } from '../../deploy/generate/docs/blocks.ts';
-import { ROLLOUT_RISKS } from '../../src/problems/rollout-risks.ts';
+import { ROLLOUT_RISKS } from '../../src/common/problems/rollout-risks.ts';
 
 test('the runbook explains every code of --accept-risk under "Rollout refusals", and no other', () => {
   const chapter = readPage('deploy/RUNBOOK.md')

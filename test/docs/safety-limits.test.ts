@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readPage } from '../../deploy/generate/docs/blocks.ts';
-import type { LimitName } from '../safety/limits.ts';
+import type { LimitName } from '../extended/safety/limits.ts';
 
 /** The words with which the manual tells users about each limit. A new limit does not compile without an entry. */
 const WORDING: Readonly<Record<LimitName, RegExp>> = {

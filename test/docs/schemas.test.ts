@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as z from 'zod';
-import { diagnosisSchema } from '../../src/cli/inspection/analyze/schema.ts';
-import { ensembleDocumentSchema } from '../../src/model/ensemble-schema.ts';
-import { buildProfileJsonSchema } from '../../src/model/profile-schema.ts';
-import { reportSchema } from '../../src/model/report-schema.ts';
+import { diagnosisSchema } from '../../src/cli/diagnose/analyze/schema.ts';
+import { ensembleDocumentSchema } from '../../src/common/model/ensemble-schema.ts';
+import { buildProfileJsonSchema } from '../../src/common/model/profile-schema.ts';
+import { reportSchema } from '../../src/common/model/report-schema.ts';
 
 interface Node {
   readonly description?: string | undefined;

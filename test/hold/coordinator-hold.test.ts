@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { collectStopEvidence } from '../../../src/agent/stop/stop-evidence.ts';
-import { NO_QUERY_RESULTS } from '../../../src/model/evidence.ts';
-import { nifi } from '../../../src/profiles/nifi.ts';
-import { computeClusterQuorumState } from '../../../src/quorum/ensemble/quorum-model.ts';
-import { buildEnsembleView } from '../../../src/quorum/ensemble/view.ts';
-import { listCodes } from '../../quorum/scans.ts';
-import { scanCoordinatorAndNode } from '../../report/coordinator-scans.ts';
+import { computeClusterQuorumState } from '../../src/agent/quorum/ensemble/quorum-model.ts';
+import { buildEnsembleView } from '../../src/agent/quorum/ensemble/view.ts';
+import { NO_QUERY_RESULTS } from '../../src/common/model/evidence.ts';
+import { collectStopEvidence } from '../../src/hold/stop-evidence.ts';
+import { nifi } from '../../src/systems/nifi/profile.ts';
+import { listCodes } from '../agent/quorum/scans.ts';
+import { scanCoordinatorAndNode } from '../agent/report/coordinator-scans.ts';
 
 /** Returns why the node must not stop, one minute after its sidecar has started. */
 function findStopRisk(lastHeartbeatSecond: number): string | null {

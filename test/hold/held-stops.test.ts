@@ -1,17 +1,17 @@
 /** Proves for each check of a stop that a lasting fault which holds the stop is also a finding. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Profile } from '../../src/model/profile.ts';
-import { createServerStatus } from '../../src/model/server-status.ts';
-import { blocksStop, type StopCheckName } from '../../src/model/stop-checks.ts';
-import type { FindingCode } from '../../src/problems/findings.ts';
-import { cassandra } from '../../src/profiles/cassandra.ts';
-import { etcd } from '../../src/profiles/etcd.ts';
-import { redisCluster } from '../../src/profiles/redis-cluster.ts';
-import { redisSentinel } from '../../src/profiles/redis-sentinel.ts';
-import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import { istioSidecar } from '../links/rows.ts';
-import { listCodes } from '../quorum/scans.ts';
+import type { Profile } from '../../src/common/model/profile.ts';
+import { createServerStatus } from '../../src/common/model/server-status.ts';
+import { blocksStop, type StopCheckName } from '../../src/common/model/stop-checks.ts';
+import type { FindingCode } from '../../src/common/problems/findings.ts';
+import { cassandra } from '../../src/systems/cassandra/profile.ts';
+import { etcd } from '../../src/systems/etcd/profile.ts';
+import { redisCluster } from '../../src/systems/redis-cluster/profile.ts';
+import { redisSentinel } from '../../src/systems/redis-sentinel/profile.ts';
+import { zookeeper } from '../../src/systems/zookeeper/profile.ts';
+import { istioSidecar } from '../agent/connections/rows.ts';
+import { listCodes } from '../agent/quorum/scans.ts';
 import {
   ADDRESSES,
   MASTER,
@@ -22,7 +22,7 @@ import {
   startEnsemble,
   UNSYNCED_REPLICA,
   WATCHES_DEAD_MASTER,
-} from './running-ensemble.ts';
+} from '../agent/report/running-ensemble.ts';
 
 /** A state in which the stop of the second pod waits. */
 interface Fault {

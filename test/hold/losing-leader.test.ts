@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { isLosingLeader } from '../../../src/agent/stop/stop-decider.ts';
-import { zookeeper } from '../../../src/profiles/zookeeper.ts';
-import { simulate } from '../../quorum/simulated-ensemble.ts';
+import { isLosingLeader } from '../../src/hold/stop-decider.ts';
+import { zookeeper } from '../../src/systems/zookeeper/profile.ts';
+import { simulate } from '../agent/quorum/simulated-ensemble.ts';
 
 const evaluateMember = simulate({ conditions: ['healthy', 'healthy', 'healthy'] });
 

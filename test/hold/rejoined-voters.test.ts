@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { trackRejoinedVoters } from '../../../src/agent/stop/rejoined-voters.ts';
-import { type MemberReport, NO_QUERY_RESULTS } from '../../../src/model/evidence.ts';
-import type { Report } from '../../../src/model/report.ts';
-import type { VoterState } from '../../../src/model/vocabulary.ts';
-import { peers } from '../../quorum/asked-evidence.ts';
-import { simulate } from '../../quorum/simulated-ensemble.ts';
+import { type MemberReport, NO_QUERY_RESULTS } from '../../src/common/model/evidence.ts';
+import type { Report } from '../../src/common/model/report.ts';
+import type { VoterState } from '../../src/common/model/vocabulary.ts';
+import { trackRejoinedVoters } from '../../src/hold/rejoined-voters.ts';
+import { peers } from '../agent/quorum/asked-evidence.ts';
+import { simulate } from '../agent/quorum/simulated-ensemble.ts';
 
 type Phase = readonly [seconds: number, state: VoterState, evidence: MemberReport['evidence']];
 

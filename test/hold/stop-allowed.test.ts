@@ -1,12 +1,16 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { DEFAULT_CONNECTION_LIMITS } from '../../src/http/server.ts';
-import type { StopRequestHandler } from '../../src/http/stop-allowed.ts';
-import { leaveCheckUnknown, passCheck, type StopAnswer } from '../../src/model/stop-checks.ts';
-import { replaceControlCharacters } from '../../src/util/terminal.ts';
-import { connectRawClient, formatRequest } from './raw-client.ts';
-import { createFakeView, createLeaderReport } from './sample-report.ts';
-import { serve, waitUntil } from './test-server.ts';
+import { DEFAULT_CONNECTION_LIMITS } from '../../src/agent/http/server.ts';
+import {
+  leaveCheckUnknown,
+  passCheck,
+  type StopAnswer,
+} from '../../src/common/model/stop-checks.ts';
+import { replaceControlCharacters } from '../../src/common/util/terminal.ts';
+import type { StopRequestHandler } from '../../src/hold/stop-allowed.ts';
+import { connectRawClient, formatRequest } from '../agent/http/raw-client.ts';
+import { createFakeView, createLeaderReport } from '../agent/http/sample-report.ts';
+import { serve, waitUntil } from '../agent/http/test-server.ts';
 
 const MAX_HELD = 8;
 const CLOSE = 'Connection: close\r\n';

@@ -1,22 +1,22 @@
 import assert from 'node:assert/strict';
 import { mock, test } from 'node:test';
-import { createElectionPortCheck } from '../../../src/agent/stop/election-check.ts';
-import { createPreStopCoordinator } from '../../../src/agent/stop/stop-requests.ts';
-import type { PortState } from '../../../src/collectors/port-test.ts';
+import type { PortState } from '../../src/agent/evidence/port-test.ts';
+import { createElectionPortCheck } from '../../src/agent/loop/peers/election-check.ts';
+import { toMemberReport } from '../../src/agent/quorum/ensemble/view.ts';
 import {
   type EnvoyPortConfig,
   type EnvoyResponse,
   NO_QUERY_RESULTS,
   type PeerResponse,
   type QueryResults,
-} from '../../../src/model/evidence.ts';
-import type { Report } from '../../../src/model/report.ts';
-import type { StopAnswer } from '../../../src/model/stop-checks.ts';
-import { toCheckResult } from '../../../src/model/stop-checks.ts';
-import { zookeeper } from '../../../src/profiles/zookeeper.ts';
-import { toMemberReport } from '../../../src/quorum/ensemble/view.ts';
-import { createLeaderReport } from '../../http/sample-report.ts';
-import { describeProxy } from '../sample-proxy.ts';
+} from '../../src/common/model/evidence.ts';
+import type { Report } from '../../src/common/model/report.ts';
+import type { StopAnswer } from '../../src/common/model/stop-checks.ts';
+import { toCheckResult } from '../../src/common/model/stop-checks.ts';
+import { createPreStopCoordinator } from '../../src/hold/stop-requests.ts';
+import { zookeeper } from '../../src/systems/zookeeper/profile.ts';
+import { createLeaderReport } from '../agent/http/sample-report.ts';
+import { describeProxy } from '../agent/loop/sample-proxy.ts';
 
 const OTHERS = ['zk-0', 'zk-2'];
 

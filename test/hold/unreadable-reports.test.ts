@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { collectStopEvidence } from '../../../src/agent/stop/stop-evidence.ts';
-import { NO_QUERY_RESULTS, type PeerResponse } from '../../../src/model/evidence.ts';
-import { zookeeper } from '../../../src/profiles/zookeeper.ts';
-import { peers, silent } from '../../quorum/asked-evidence.ts';
-import { simulate, toAddress } from '../../quorum/simulated-ensemble.ts';
+import { NO_QUERY_RESULTS, type PeerResponse } from '../../src/common/model/evidence.ts';
+import { collectStopEvidence } from '../../src/hold/stop-evidence.ts';
+import { zookeeper } from '../../src/systems/zookeeper/profile.ts';
+import { peers, silent } from '../agent/quorum/asked-evidence.ts';
+import { simulate, toAddress } from '../agent/quorum/simulated-ensemble.ts';
 
 /** Returns the leader's comparison of the data if the fifth voter sends `response` instead of a report. */
 function compareWith(response: PeerResponse, { hasMesh = false, isDead = false } = {}): string {

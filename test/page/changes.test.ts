@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Transition } from '../../../src/model/transition.ts';
+import type { Transition } from '../../src/common/model/transition.ts';
 import { createPageState, NOW, renderSection } from './states.ts';
 
 const FINDING: Transition = {

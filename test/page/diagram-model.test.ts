@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { buildDiagramPeers } from '../../../src/http/page/sections/diagram-model.ts';
-import type { PageState } from '../../../src/http/page/view.ts';
+import { buildDiagramPeers } from '../../src/page/sections/diagram-model.ts';
+import type { PageState } from '../../src/page/view.ts';
 import { createLink, createPageState, createPeer, renderSection, STATES } from './states.ts';
 
 /** Formats each peer as its name, status, role and lines. */

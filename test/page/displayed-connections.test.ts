@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { renderPage } from '../../../src/http/page/render.ts';
+import { renderPage } from '../../src/page/render.ts';
 import { createLink, createPageState, createPeer, renderSection, STATES } from './states.ts';
 
 test("a hung member's connection to the leader is stalled in every view", () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { addPeerNames } from '../../../src/http/page/displayed-members.ts';
+import { addPeerNames } from '../../src/page/displayed-members.ts';
 import { createFinding, createPageState, createPeer, renderSection } from './states.ts';
 
 const STATE = createPageState({

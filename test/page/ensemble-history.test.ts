@@ -1,15 +1,20 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { buildEnsembleView } from '../../src/agent/quorum/ensemble/view.ts';
+import type { PeerResponse } from '../../src/common/model/evidence.ts';
 import {
   EMPTY_ENSEMBLE_HISTORY,
   MAX_CHANGES,
   recordEnsemble,
   restorePodNames,
-} from '../../../src/http/page/ensemble-history.ts';
-import type { PageState } from '../../../src/http/page/view.ts';
-import type { PeerResponse } from '../../../src/model/evidence.ts';
-import { buildEnsembleView } from '../../../src/quorum/ensemble/view.ts';
-import { answered, buildEvidence, capturedReports, PODS } from '../../report/captured-ensemble.ts';
+} from '../../src/page/ensemble-history.ts';
+import type { PageState } from '../../src/page/view.ts';
+import {
+  answered,
+  buildEvidence,
+  capturedReports,
+  PODS,
+} from '../agent/report/captured-ensemble.ts';
 import { createPageState, renderSection, STATES } from './states.ts';
 
 const SILENT: PeerResponse = { kind: 'timeout', reason: 'no answer' };

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { renderMemberPageAccess } from '../../../src/http/page/pod-commands.ts';
-import type { PageState } from '../../../src/http/page/view.ts';
-import { buildEnsembleView } from '../../../src/quorum/ensemble/view.ts';
-import { buildEvidence, capturedReports } from '../../report/captured-ensemble.ts';
+import { buildEnsembleView } from '../../src/agent/quorum/ensemble/view.ts';
+import { renderMemberPageAccess } from '../../src/page/pod-commands.ts';
+import type { PageState } from '../../src/page/view.ts';
+import { buildEvidence, capturedReports } from '../agent/report/captured-ensemble.ts';
 import { createEnsembleMember, createPageState, renderSection, STATES } from './states.ts';
 
 const renderDiagram = (state: PageState): string => renderSection(state, 'picture');

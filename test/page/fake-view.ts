@@ -1,4 +1,4 @@
-import type { PageState, StatusPageDataProvider } from '../../../src/http/page/view.ts';
+import type { PageState, StatusPageDataProvider } from '../../src/page/view.ts';
 
 export interface FakeView {
   readonly view: StatusPageDataProvider;

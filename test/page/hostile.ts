@@ -1,4 +1,4 @@
-import type { PageState } from '../../../src/http/page/view.ts';
+import type { PageState } from '../../src/page/view.ts';
 import {
   createCheck,
   createEnsembleMember,

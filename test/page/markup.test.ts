@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { escapeMarkup, markup } from '../../../src/http/page/markup.ts';
-import { adviseFasterElections } from '../../../src/report/findings/mesh-remedies.ts';
+import { adviseFasterElections } from '../../src/agent/report/findings/mesh/remedies.ts';
+import { escapeMarkup, markup } from '../../src/page/markup.ts';
 
 test('strings are escaped and markup is kept', () => {
   const inner = markup`<b title="${'"'}">${'<x>'}</b>`;

@@ -1,17 +1,13 @@
 import assert from 'node:assert/strict';
 
 import { test } from 'node:test';
-import { renderPage } from '../../../src/http/page/render.ts';
-import {
-  addStatusesToTimeline,
-  EMPTY_TIMELINE,
-  MEMBER_STATUSES,
-} from '../../../src/http/page/timeline.ts';
-import type { PageState } from '../../../src/http/page/view.ts';
-import { FINDING_CODES, type FindingCode } from '../../../src/problems/findings.ts';
-import { zookeeper } from '../../../src/profiles/zookeeper.ts';
-import { buildEnsembleView } from '../../../src/quorum/ensemble/view.ts';
-import { answered } from '../../report/captured-ensemble.ts';
+import { buildEnsembleView } from '../../src/agent/quorum/ensemble/view.ts';
+import { FINDING_CODES, type FindingCode } from '../../src/common/problems/findings.ts';
+import { renderPage } from '../../src/page/render.ts';
+import { addStatusesToTimeline, EMPTY_TIMELINE, MEMBER_STATUSES } from '../../src/page/timeline.ts';
+import type { PageState } from '../../src/page/view.ts';
+import { zookeeper } from '../../src/systems/zookeeper/profile.ts';
+import { answered } from '../agent/report/captured-ensemble.ts';
 import { HOSTILE, hostileState } from './hostile.ts';
 import {
   createCheck,

@@ -4,11 +4,11 @@ import { createServer, get, type IncomingMessage, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import express from 'express';
-import { STATUS_PAGE_SECTIONS } from '../../../src/http/page/render.ts';
-import { createPageRouter } from '../../../src/http/page/router.ts';
-import { STREAM_LIMITS, type StreamLimits } from '../../../src/http/page/stream.ts';
-import { createRunbookRouter } from '../../../src/http/runbook/router.ts';
-import { FINDING_CODES } from '../../../src/problems/findings.ts';
+import { FINDING_CODES } from '../../src/common/problems/findings.ts';
+import { STATUS_PAGE_SECTIONS } from '../../src/page/render.ts';
+import { createPageRouter } from '../../src/page/router.ts';
+import { createRunbookRouter } from '../../src/page/runbook/router.ts';
+import { STREAM_LIMITS, type StreamLimits } from '../../src/page/stream.ts';
 import { createFakePageView, type FakeView } from './fake-view.ts';
 import { createPageState, STATES } from './states.ts';
 

@@ -1,28 +1,34 @@
-import { EMPTY_ENSEMBLE_HISTORY } from '../../../src/http/page/ensemble-history.ts';
-import { STATUS_PAGE_SECTIONS } from '../../../src/http/page/render.ts';
+import { summarizeEnsembleHealth } from '../../src/agent/quorum/ensemble/summary.ts';
+import { buildEnsembleView } from '../../src/agent/quorum/ensemble/view.ts';
+import {
+  HUNG_SERVER_REMEDY,
+  ISOLATED_POD_REMEDY,
+  SILENT_PEER_REMEDY,
+} from '../../src/agent/report/findings/finding.ts';
+import type {
+  EnsembleMember,
+  EnsembleView,
+  MemberPairConnection,
+} from '../../src/common/model/ensemble.ts';
+import type {
+  Check,
+  Finding,
+  PeerReport,
+  PortReport,
+  Report,
+} from '../../src/common/model/report.ts';
+import type { FindingCode } from '../../src/common/problems/findings.ts';
+import { EMPTY_ENSEMBLE_HISTORY } from '../../src/page/ensemble-history.ts';
+import { STATUS_PAGE_SECTIONS } from '../../src/page/render.ts';
 import {
   addStatusesToTimeline,
   EMPTY_TIMELINE,
   type MemberStatus,
   type Timeline,
-} from '../../../src/http/page/timeline.ts';
-import type { PageState } from '../../../src/http/page/view.ts';
-import type {
-  EnsembleMember,
-  EnsembleView,
-  MemberPairConnection,
-} from '../../../src/model/ensemble.ts';
-import type { Check, Finding, PeerReport, PortReport, Report } from '../../../src/model/report.ts';
-import type { FindingCode } from '../../../src/problems/findings.ts';
-import { zookeeper } from '../../../src/profiles/zookeeper.ts';
-import { summarizeEnsembleHealth } from '../../../src/quorum/ensemble/summary.ts';
-import { buildEnsembleView } from '../../../src/quorum/ensemble/view.ts';
-import {
-  HUNG_SERVER_REMEDY,
-  ISOLATED_POD_REMEDY,
-  SILENT_PEER_REMEDY,
-} from '../../../src/report/findings/finding.ts';
-import { type ReportWithoutReadiness, withReadiness } from '../derived-fields.ts';
+} from '../../src/page/timeline.ts';
+import type { PageState } from '../../src/page/view.ts';
+import { zookeeper } from '../../src/systems/zookeeper/profile.ts';
+import { type ReportWithoutReadiness, withReadiness } from '../agent/http/derived-fields.ts';
 
 /** A fixed time, so that screenshots and texts are reproducible. */
 export const NOW_MS = Date.parse('2026-03-01T03:14:15.000Z');

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { createNameShortener, getFirstDnsLabel } from '../../src/common/model/member-names.ts';
+import { formatDuration } from '../../src/common/util/pure/duration.ts';
 import {
   explainMemberHealth,
   formatBytes,
   formatClockTime,
   formatHealthHeadline,
-} from '../../../src/http/page/text.ts';
-import { createNameShortener, getFirstDnsLabel } from '../../../src/model/member-names.ts';
-import { formatDuration } from '../../../src/util/pure/duration.ts';
+} from '../../src/page/text.ts';
 import { createPageState, STATES } from './states.ts';
 
 test('durations have at most two units', () => {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
+import type { PeerResponse } from '../../src/common/model/evidence.ts';
 import {
   addStatusesToTimeline,
   EMPTY_TIMELINE,
@@ -9,10 +10,9 @@ import {
   type MemberStatus,
   TIMELINE_RETENTION_SECONDS,
   type Timeline,
-} from '../../../src/http/page/timeline.ts';
-import type { PeerResponse } from '../../../src/model/evidence.ts';
-import { answered } from '../../report/captured-ensemble.ts';
-import { createLeaderReport, createLookingReport } from '../sample-report.ts';
+} from '../../src/page/timeline.ts';
+import { createLeaderReport, createLookingReport } from '../agent/http/sample-report.ts';
+import { answered } from '../agent/report/captured-ensemble.ts';
 import { createPageState, createTimeline, renderSection } from './states.ts';
 
 function record(...steps: readonly (readonly [seconds: number, MemberStatus])[]): Timeline {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { renderPage } from '../../../src/http/page/render.ts';
-import type { PageState } from '../../../src/http/page/view.ts';
-import type { Report } from '../../../src/model/report.ts';
+import type { Report } from '../../src/common/model/report.ts';
+import { renderPage } from '../../src/page/render.ts';
+import type { PageState } from '../../src/page/view.ts';
 import { createCheck, createPageState, NOW_MS, renderSection, STATES } from './states.ts';
 
 function createState(state: Report['readiness']['state'], more: Partial<Report> = {}): PageState {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { invoke } from '../config/invocation.ts';
+import { invoke } from '../agent/config/invocation.ts';
 
 type Variables = Readonly<Record<string, string | undefined>>;
 

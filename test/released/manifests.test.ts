@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parseAllDocuments } from 'yaml';
-import { runInject } from '../cli/manifests/fixtures.ts';
+import { runInject } from '../cli/inject/fixtures.ts';
 import { resolveSources } from './kubelet-env.ts';
 
 const MONITORING_MANIFESTS = new Map([

@@ -3,8 +3,9 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { PROFILES } from '../../src/profiles/index.ts';
-import { readPackageVersion } from '../../src/util/version.ts';
+import { readPackageVersion } from '../../src/common/util/version.ts';
+import { PROFILES } from '../../src/systems/index.ts';
+import { createLeaderReport } from '../agent/http/sample-report.ts';
 import {
   type FakeCluster,
   loadCapturedCluster,
@@ -12,9 +13,8 @@ import {
   runDiagnose,
   withObjects,
   withPod,
-} from '../cli/inspection/fake-cluster.ts';
-import { ADDRESSES } from '../commands/scan/captures.ts';
-import { createLeaderReport } from '../http/sample-report.ts';
+} from '../cli/diagnose/fake-cluster.ts';
+import { ADDRESSES } from '../cli/scan/captures.ts';
 import { buildProgram } from '../support/built-program.ts';
 import { INJECT_OPTIONS, readSamples, writeSamples } from './samples.ts';
 

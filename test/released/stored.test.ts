@@ -4,16 +4,16 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { parse, stringify } from 'yaml';
-import { diagnosisSchema } from '../../src/cli/inspection/analyze/schema.ts';
-import { readProfileFile } from '../../src/config/profile-file.ts';
-import { fingerprintStatus } from '../../src/config/profile-origin.ts';
-import { upgradeProfile, upgradeProfileSyntax } from '../../src/config/upgrade-profile.ts';
-import { getBuiltInProfile } from '../../src/config/values.ts';
-import type { Profile } from '../../src/model/profile.ts';
-import { profileSchema } from '../../src/model/profile-schema.ts';
-import { readPackageVersion } from '../../src/util/version.ts';
-import { createTempFolder, runDiagnoseWith } from '../cli/inspection/fake-cluster.ts';
-import { runInject } from '../cli/manifests/fixtures.ts';
+import { readProfileFile } from '../../src/agent/config/profile-file.ts';
+import { fingerprintStatus } from '../../src/agent/config/profile-origin.ts';
+import { upgradeProfile, upgradeProfileSyntax } from '../../src/agent/config/upgrade-profile.ts';
+import { diagnosisSchema } from '../../src/cli/diagnose/analyze/schema.ts';
+import { getBuiltInProfile } from '../../src/common/input/values.ts';
+import type { Profile } from '../../src/common/model/profile.ts';
+import { profileSchema } from '../../src/common/model/profile-schema.ts';
+import { readPackageVersion } from '../../src/common/util/version.ts';
+import { createTempFolder, runDiagnoseWith } from '../cli/diagnose/fake-cluster.ts';
+import { runInject } from '../cli/inject/fixtures.ts';
 import { getContainer, getStatefulSet, readEnv } from '../deploy/manifest.ts';
 import { parseManifestText } from '../deploy/render.ts';
 import { run } from '../deploy/tools.ts';
@@ -126,7 +126,7 @@ function listScalars(value: unknown): unknown[] {
   return typeof value === 'object' && value ? Object.values(value).flatMap(listScalars) : [];
 }
 
-/** The first build had other words for the connections. test/config/profile-file.test.ts checks their meaning. */
+/** The first build had other words for the connections. test/agent/config/profile-file.test.ts checks their meaning. */
 const RENAMED_WORDS = ['mesh', 'mesh-both-ways'];
 
 test('the exported profiles of every release open without losing a value', () => {

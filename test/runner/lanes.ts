@@ -1,4 +1,4 @@
-import { limitConcurrency } from '../../src/util/concurrency.ts';
+import { limitConcurrency } from '../../src/common/util/concurrency.ts';
 
 /** Runs the items in their order, at most `atOnce` at a time, and returns the result of each. */
 export async function runInLanes<Result>(

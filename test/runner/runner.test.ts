@@ -15,10 +15,14 @@ import {
 import { filterSkips, formatSkips, report, summarize } from './report.ts';
 
 test('a test file that no part lists belongs to the pure part', () => {
-  const parts = groupFilesByPart(['new/thing.test.ts', 'demo/new.test.ts', 'http/server.test.ts']);
+  const parts = groupFilesByPart([
+    'new/thing.test.ts',
+    'demo/new.test.ts',
+    'agent/http/server.test.ts',
+  ]);
   assert.deepEqual(parts.get(PURE), ['new/thing.test.ts']);
   assert.deepEqual(parts.get('demo'), ['demo/new.test.ts']);
-  assert.deepEqual(parts.get('http'), ['http/server.test.ts']);
+  assert.deepEqual(parts.get('http'), ['agent/http/server.test.ts']);
 });
 
 test('every file that a part names exists, and each part has its files', () => {
@@ -61,7 +65,7 @@ test('CI runs every part, and gives a network only to those that download', () =
 });
 
 test('the second run of the default parts includes each file that can skip a test', () => {
-  for (const file of ['http/tls.test.ts', 'demo/demo.test.ts', 'sockets/live.test.ts'])
+  for (const file of ['agent/http/tls.test.ts', 'demo/demo.test.ts', 'agent/sockets/live.test.ts'])
     assert.ok(mayNeedTools(file), file);
   assert.ok(!mayNeedTools('main.test.ts'));
 });
@@ -80,12 +84,12 @@ for (const part of [PURE, SCENARIOS]) {
 test('a plain npm test covers the sidecar from the socket table to its endpoints', () => {
   const parts = groupFilesByPart();
   const files = DEFAULT_PARTS.flatMap((name) => parts.get(name) ?? []);
-  for (const folder of ['sockets', 'links', 'quorum', 'report', 'agent', 'http', 'commands/serve'])
+  for (const folder of ['sockets', 'links', 'quorum', 'report', 'agent', 'http', 'serve'])
     assert.ok(
       files.some((file) => file.startsWith(`${folder}/`)),
       folder,
     );
-  for (const file of ['sockets/live.test.ts', 'commands/serve/serve.test.ts', 'demo/demo.test.ts'])
+  for (const file of ['agent/sockets/live.test.ts', 'serve/serve.test.ts', 'demo/demo.test.ts'])
     assert.ok(files.includes(file), file);
 });
 

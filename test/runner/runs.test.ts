@@ -4,8 +4,8 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parse } from 'yaml';
 import * as z from 'zod';
-import { selectClusterFiles } from '../cluster/selection.ts';
-import { selectLabFiles } from '../lab/selection.ts';
+import { selectClusterFiles } from '../extended/cluster/selection.ts';
+import { selectLabFiles } from '../extended/lab/selection.ts';
 import { groupFilesByPart } from './parts.ts';
 
 const job = z.object({

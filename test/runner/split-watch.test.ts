@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createSplitWatch, isSplit } from '../cluster/harness/split-watch.ts';
+import { createSplitWatch, isSplit } from '../extended/cluster/harness/split-watch.ts';
 
 const TWO_LEADERS = ['leader', 'leader', 'follower'];
 

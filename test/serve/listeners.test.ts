@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { createServer } from 'node:net';
 import { test } from 'node:test';
-import { type HttpListeners, openHttpListeners } from '../../../src/commands/serve/listeners.ts';
-import { waitUntil } from '../../http/test-server.ts';
+import { type HttpListeners, openHttpListeners } from '../../src/serve/listeners.ts';
+import { waitUntil } from '../agent/http/test-server.ts';
 
 const FREE = { host: '127.0.0.1', port: 0 };
 const APPS: Parameters<typeof openHttpListeners>[1] = {

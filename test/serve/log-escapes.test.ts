@@ -4,7 +4,7 @@ import { test } from 'node:test';
 
 test('the log escapes characters that a terminal obeys, and keeps their value', () => {
   const text = 'a\u009b2J\u202eb';
-  const module = new URL('../../../src/commands/serve/log.ts', import.meta.url).href;
+  const module = new URL('../../src/serve/log.ts', import.meta.url).href;
   const program = `const { log } = (await import('${module}')).createLog('info'); log.info(process.argv[1]);`;
   const args = ['--input-type=module', '--eval', program, text];
   const line = execFileSync(process.execPath, args, { encoding: 'utf8' });

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { closeSync, constants, openSync } from 'node:fs';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { createLogWriter, type LogWriter } from '../../../src/commands/serve/log.ts';
-import { makePipe, type Pipe } from '../../support/pipe.ts';
+import { createLogWriter, type LogWriter } from '../../src/serve/log.ts';
+import { makePipe, type Pipe } from '../support/pipe.ts';
 
 const { O_WRONLY, O_NONBLOCK } = constants;
 const LINE = `${'x'.repeat(99)}\n`;

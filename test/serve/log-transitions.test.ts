@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { logStateTransitions, warnIfSizeIsUnknown } from '../../../src/commands/serve/log.ts';
-import type { Report } from '../../../src/model/report.ts';
-import { createServerStatus } from '../../../src/model/server-status.ts';
-import type { Transition } from '../../../src/model/transition.ts';
-import { createFakeClock } from '../../agent/fakes.ts';
-import { createLookingReport } from '../../http/sample-report.ts';
-import { createSizedEnsemble, scanOnce } from '../../quorum/scans.ts';
-import { LEADER, LEARNER, LOOKING } from '../../quorum/zookeeper-rows.ts';
+import type { Report } from '../../src/common/model/report.ts';
+import { createServerStatus } from '../../src/common/model/server-status.ts';
+import type { Transition } from '../../src/common/model/transition.ts';
+import { logStateTransitions, warnIfSizeIsUnknown } from '../../src/serve/log.ts';
+import { createLookingReport } from '../agent/http/sample-report.ts';
+import { createFakeClock } from '../agent/loop/fakes.ts';
+import { createSizedEnsemble, scanOnce } from '../agent/quorum/scans.ts';
+import { LEADER, LEARNER, LOOKING } from '../agent/quorum/zookeeper-rows.ts';
 
 /** Captures the log lines for transitions that the test emits. */
 function captureLog() {

@@ -3,8 +3,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import type { Report } from '../../../src/model/report.ts';
-import { type ScanResult, scan } from '../scan/cases.ts';
+import type { Report } from '../../src/common/model/report.ts';
+import { type ScanResult, scan } from '../cli/scan/cases.ts';
 
 const SELF = '10.0.0.2';
 const LEARNER = `tcp 0 0 0.0.0.0:2182 0.0.0.0:* LISTEN

@@ -5,13 +5,13 @@ import { request } from 'node:http';
 import type { Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Report } from '../../../src/model/report.ts';
-import { createFakeProcDirectory } from '../../agent/pod.ts';
-import { drip, flood, startHostileServer } from '../../collectors/hostile-server.ts';
-import { createLeaderReport } from '../../http/sample-report.ts';
-import { listens } from '../../links/rows.ts';
-import { buildProgram } from '../../support/built-program.ts';
-import { assertWithin, TimingError } from '../../support/timing.ts';
+import type { Report } from '../../src/common/model/report.ts';
+import { listens } from '../agent/connections/rows.ts';
+import { drip, flood, startHostileServer } from '../agent/evidence/hostile-server.ts';
+import { createLeaderReport } from '../agent/http/sample-report.ts';
+import { createFakeProcDirectory } from '../agent/loop/pod.ts';
+import { buildProgram } from '../support/built-program.ts';
+import { assertWithin, TimingError } from '../support/timing.ts';
 
 const built = buildProgram();
 

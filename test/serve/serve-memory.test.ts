@@ -5,12 +5,12 @@ import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { test } from 'node:test';
-import { createFakeProcDirectory } from '../../agent/pod.ts';
-import { member, row } from '../../links/rows.ts';
-import { READ_PATHS, STREAM_PATHS } from '../../load/paths.ts';
-import { LIVE_HEAP, liveHeapMiB } from '../../load/worst-case.ts';
-import { buildProgram } from '../../support/built-program.ts';
-import { HEAP_LIMIT_MIB, IMAGE_FLAGS } from '../../support/image-flags.ts';
+import { member, row } from '../agent/connections/rows.ts';
+import { createFakeProcDirectory } from '../agent/loop/pod.ts';
+import { READ_PATHS, STREAM_PATHS } from '../extended/load/paths.ts';
+import { LIVE_HEAP, liveHeapMiB } from '../extended/load/worst-case.ts';
+import { buildProgram } from '../support/built-program.ts';
+import { HEAP_LIMIT_MIB, IMAGE_FLAGS } from '../support/image-flags.ts';
 
 /** The sidecar really connects to its peers, so they need loopback addresses. */
 const POD = '127.96.8.10';

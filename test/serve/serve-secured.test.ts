@@ -6,18 +6,18 @@ import { type TestContext, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { hashSync } from 'bcryptjs';
-import type { Report } from '../../../src/model/report.ts';
-import { createFakeProcDirectory } from '../../agent/pod.ts';
-import { member, PEERS, POD, row } from '../../links/rows.ts';
-import { type AgentLog, followLog } from '../../support/agent-log.ts';
-import { buildProgram } from '../../support/built-program.ts';
+import type { Report } from '../../src/common/model/report.ts';
+import { member, PEERS, POD, row } from '../agent/connections/rows.ts';
+import { createFakeProcDirectory } from '../agent/loop/pod.ts';
+import { type AgentLog, followLog } from '../support/agent-log.ts';
+import { buildProgram } from '../support/built-program.ts';
 import {
   type Authority,
   createCertificateAuthority,
   type KeyPair,
-} from '../../support/certificates.ts';
-import { startPrometheus } from '../../support/prometheus.ts';
-import { skipWithout, toolPath } from '../../support/tools.ts';
+} from '../support/certificates.ts';
+import { startPrometheus } from '../support/prometheus.ts';
+import { skipWithout, toolPath } from '../support/tools.ts';
 
 const built = buildProgram();
 const skip = skipWithout('openssl') || skipWithout('curl');

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { request } from 'node:http';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Report } from '../../../src/model/report.ts';
-import { createFakeProcDirectory } from '../../agent/pod.ts';
-import { member, PEERS, POD, row } from '../../links/rows.ts';
-import { type AgentLog, followLog } from '../../support/agent-log.ts';
-import { buildProgram } from '../../support/built-program.ts';
+import type { Report } from '../../src/common/model/report.ts';
+import { member, PEERS, POD, row } from '../agent/connections/rows.ts';
+import { createFakeProcDirectory } from '../agent/loop/pod.ts';
+import { type AgentLog, followLog } from '../support/agent-log.ts';
+import { buildProgram } from '../support/built-program.ts';
 
 const built = buildProgram();
 

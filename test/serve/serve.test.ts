@@ -6,11 +6,11 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { createFakeProcDirectory, type FakeProcDirectory } from '../../agent/pod.ts';
-import { listens, member, PEERS, POD, row } from '../../links/rows.ts';
-import { type AgentLog, followLog } from '../../support/agent-log.ts';
-import { buildProgram, type Environment } from '../../support/built-program.ts';
-import { eventually } from '../../support/eventually.ts';
+import { listens, member, PEERS, POD, row } from '../agent/connections/rows.ts';
+import { createFakeProcDirectory, type FakeProcDirectory } from '../agent/loop/pod.ts';
+import { type AgentLog, followLog } from '../support/agent-log.ts';
+import { buildProgram, type Environment } from '../support/built-program.ts';
+import { eventually } from '../support/eventually.ts';
 
 const LEARNER = [...member(POD, 'other'), row(`${POD}:40000`, `${PEERS[0]}:2888`)];
 

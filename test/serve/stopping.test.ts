@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { type TestContext, test } from 'node:test';
-import { createFakeProcDirectory } from '../../agent/pod.ts';
-import { member, PEERS, POD, row } from '../../links/rows.ts';
-import { buildProgram } from '../../support/built-program.ts';
-import { makePipe } from '../../support/pipe.ts';
+import { member, PEERS, POD, row } from '../agent/connections/rows.ts';
+import { createFakeProcDirectory } from '../agent/loop/pod.ts';
+import { buildProgram } from '../support/built-program.ts';
+import { makePipe } from '../support/pipe.ts';
 
 const built = buildProgram();
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { trackSystem } from '../../../src/commands/serve/track-system.ts';
-import { createServerStatus, type ServerStatus } from '../../../src/model/server-status.ts';
-import { zookeeper } from '../../../src/profiles/zookeeper.ts';
-import { listens } from '../../links/rows.ts';
+import { createServerStatus, type ServerStatus } from '../../src/common/model/server-status.ts';
+import { trackSystem } from '../../src/serve/track-system.ts';
+import { zookeeper } from '../../src/systems/zookeeper/profile.ts';
+import { listens } from '../agent/connections/rows.ts';
 
 /** Follows a pod. Each call of `scan` is repeated, as by the sidecar that a switch starts. */
 function startTracking() {

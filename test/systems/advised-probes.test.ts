@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { listAdvisedProbes } from '../../src/cli/profiles/liveness-probes.ts';
-import { PROFILES } from '../../src/profiles/index.ts';
+import { listAdvisedProbes } from '../../src/cli/inject/liveness-probes.ts';
+import { PROFILES } from '../../src/systems/index.ts';
 
 /** The lab tests in which a real server has had a quorum, loses it, and must still pass the probe. */
 const LOST_QUORUM_TESTS: Readonly<Record<string, string>> = {
@@ -21,7 +21,7 @@ test('each advised liveness probe is a tcpSocket probe, or runs on a server that
   );
   assert.deepEqual(others, Object.keys(LOST_QUORUM_TESTS));
   const labTests = ['liveness.test.ts', 'liveness.fetched.test.ts']
-    .map((file) => readFileSync(`test/lab/scenarios/${file}`, 'utf8'))
+    .map((file) => readFileSync(`test/extended/lab/scenarios/${file}`, 'utf8'))
     .join('\n');
   for (const title of Object.values(LOST_QUORUM_TESTS))
     assert.ok(labTests.includes(`'${title}'`), `no lab test is named "${title}"`);

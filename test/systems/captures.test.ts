@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { dispatchCommand } from '../../src/commands/dispatch.ts';
+import { dispatchCommand } from '../../src/dispatch.ts';
 import { CAPTURES } from '../support/captures.ts';
 
 const MEMBERS = ['10.96.8.10', '10.96.6.11', '10.96.7.10'];

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { overridePorts, PROFILES } from '../../src/profiles/index.ts';
-import { zookeeper } from '../../src/profiles/zookeeper.ts';
+import { overridePorts, PROFILES } from '../../src/systems/index.ts';
+import { zookeeper } from '../../src/systems/zookeeper/profile.ts';
 
 test('every profile is registered under its own name', () => {
   assert.deepEqual(

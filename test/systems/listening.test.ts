@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { DETECTION_RULES } from '../../src/cli/profiles/detection-rules.ts';
-import { listConfigurablePorts } from '../../src/model/profile.ts';
-import type { Owner } from '../../src/model/socket.ts';
-import { PROFILES } from '../../src/profiles/index.ts';
 import {
   detectSystemFromListeningPorts,
   KNOWN_SYSTEM_PORTS,
   type Listener,
-} from '../../src/profiles/listening-ports.ts';
-import { LISTENING_RULES } from '../../src/profiles/listening-rules.ts';
+} from '../../src/agent/config/listening-ports.ts';
+import { listConfigurablePorts } from '../../src/common/model/profile.ts';
+import type { Owner } from '../../src/common/model/socket.ts';
+import { DETECTION_RULES } from '../../src/systems/cli.ts';
+import { PROFILES } from '../../src/systems/index.ts';
+import { LISTENING_RULES } from '../../src/systems/listening-rules.ts';
 
 const SERVER: Owner = { kind: 'uid', uid: 1_000 };
 const OTHER: Owner = { kind: 'uid', uid: 1_001 };

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { selectSteps } from '../../src/problems/select-steps.ts';
-import { PROFILES } from '../../src/profiles/index.ts';
-import { GUIDES } from '../../src/profiles/recovery-guides.ts';
-import { PRESENT, REMEDY_CATALOGUE } from '../problems/remedy-catalogue.ts';
+import { selectSteps } from '../../src/common/problems/select-steps.ts';
+import { PROFILES } from '../../src/systems/index.ts';
+import { GUIDES } from '../../src/systems/shared/recovery-guides.ts';
+import { PRESENT, REMEDY_CATALOGUE } from '../common/problems/remedy-catalogue.ts';
 
 /** Applied to the losing side of a split brain, these procedures would make that side a cluster again. */
 const FORCING_GUIDES: readonly string[] = [

@@ -6,28 +6,28 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { transformSync } from 'esbuild';
-import { BIND_NEW_VOLUME } from '../../src/cli/inspection/analyze/fit-remedies.ts';
-import { listBlockingScriptSteps } from '../../src/cli/profiles/redis-scripts.ts';
-import { listShardReplacementSteps } from '../../src/cli/profiles/redis-shards.ts';
+import { BIND_NEW_VOLUME } from '../../src/cli/diagnose/analyze/fit-remedies.ts';
 import {
   getEffect,
   hasAction,
   joinSentences,
   joinStepsWithCommands,
   type Steps,
-} from '../../src/problems/steps.ts';
-import { PROFILES } from '../../src/profiles/index.ts';
-import { GUIDES } from '../../src/profiles/recovery-guides.ts';
-import { findActions } from '../cluster/drills/actions/index.ts';
-import { DATA_DRILLS } from '../cluster/drills/data-incidents.ts';
-import { REMEDY_CATALOGUE } from '../problems/remedy-catalogue.ts';
+} from '../../src/common/problems/steps.ts';
+import { PROFILES } from '../../src/systems/index.ts';
+import { listShardReplacementSteps } from '../../src/systems/redis-cluster/lost-shards.ts';
+import { GUIDES } from '../../src/systems/shared/recovery-guides.ts';
+import { listBlockingScriptSteps } from '../../src/systems/shared/redis/blocking-scripts.ts';
+import { REMEDY_CATALOGUE } from '../common/problems/remedy-catalogue.ts';
+import { findActions } from '../extended/cluster/drills/actions/index.ts';
+import { DATA_DRILLS } from '../extended/cluster/drills/data-incidents.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 
-const REDIS_REPAIRS = 'test/lab/scenarios/redis-repairs.long.test.ts';
-const ETCD_REPAIRS = 'test/lab/scenarios/etcd-repairs.long.test.ts';
-const COMPARISONS = 'test/lab/scenarios/comparisons.test.ts';
-const MOVED_PODS = 'test/lab/scenarios/redis-moved-pods.long.test.ts';
+const REDIS_REPAIRS = 'test/extended/lab/scenarios/redis-repairs.long.test.ts';
+const ETCD_REPAIRS = 'test/extended/lab/scenarios/etcd-repairs.long.test.ts';
+const COMPARISONS = 'test/extended/lab/scenarios/comparisons.test.ts';
+const MOVED_PODS = 'test/extended/lab/scenarios/redis-moved-pods.long.test.ts';
 
 /** The catalogue, and the steps that `diagnose` adds to a cause if its evidence allows them. */
 const REMEDIES: readonly { system: string; steps: Steps }[] = [
@@ -71,7 +71,7 @@ const OTHER_CASES: readonly OtherCase[] = [
       'After "join", no member may start empty, because only the folder intact/joined has every write without the damage. Copy it beside version-2 in the dataDir of db-0, and its log.* files to the dataLogDir instead if that differs. In one command, rename version-2 to a backup and the copy to version-2. Then restart the pod, skip the next steps, and run diagnose again.',
     ],
     systems: ['zookeeper'],
-    file: 'test/lab/scenarios/zookeeper-repairs.long.test.ts',
+    file: 'test/extended/lab/scenarios/zookeeper-repairs.long.test.ts',
     title: 'the joined folder restores every write beside a survivor that is behind',
     behind: { file: COMPARISONS, title: 'a damaged record that no other copy has is never joined' },
   },
@@ -89,7 +89,7 @@ const OTHER_CASES: readonly OtherCase[] = [
       'Move version-2 in the dataDir and dataLogDir of db-0 to a backup folder, and keep myid.',
     ],
     systems: ['zookeeper'],
-    file: 'test/lab/scenarios/zookeeper-repairs.long.test.ts',
+    file: 'test/extended/lab/scenarios/zookeeper-repairs.long.test.ts',
     title: 'two members with a damaged log copy every write',
     behind: { file: COMPARISONS, title: 'the last write of a survivor that is behind' },
   },
@@ -174,7 +174,7 @@ const OTHER_CASES: readonly OtherCase[] = [
       'If the majority has the data that you want to keep, then in db-0, move version-2 in its dataDir and dataLogDir to a backup folder, and keep myid.',
     ],
     systems: ['zookeeper'],
-    file: 'test/cluster/scenarios/rollout-faults.test.ts',
+    file: 'test/extended/cluster/scenarios/rollout-faults.test.ts',
     title: 'rollout does not let a member that ran standalone rejoin with its data',
     behind: CHOSEN_COPY,
   },
@@ -183,7 +183,7 @@ const OTHER_CASES: readonly OtherCase[] = [
       'Start only the damaged nodes once with -Dcassandra.commitlog.ignorereplayerrors=true, which skips what they cannot read. The next steps do that.',
     ],
     systems: ['cassandra'],
-    file: 'test/lab/scenarios/cassandra-repair.fetched.test.ts',
+    file: 'test/extended/lab/scenarios/cassandra-repair.fetched.test.ts',
     title: 'the remedy for corrupt commit logs',
     behind: { title: 'loses no write that a replica can still read' },
   },
@@ -287,19 +287,19 @@ test('no further file creates a step that discards data', () => {
   const creating = listSourceFiles('src').filter((path) => TYPED_STEP.test(read(path)));
   assert.deepEqual(
     creating
-      .filter((path) => !path.startsWith('src/profiles/logs/'))
+      .filter((path) => !path.startsWith('src/systems/logs/'))
       .sort((a, b) => a.localeCompare(b)),
     [
       // The search by words covers the profile's text in this step.
-      'src/cli/inspection/analyze/causes/status-causes.ts',
-      'src/cli/inspection/analyze/fit-remedies.ts',
-      'src/cli/problems/cause-remedies.ts',
-      'src/cli/profiles/redis-scripts.ts',
-      'src/cli/profiles/redis-shards.ts',
-      'src/report/findings/divergence.ts',
-      'src/report/findings/stale-addresses.ts',
+      'src/cli/diagnose/analyze/causes/status-causes.ts',
+      'src/cli/diagnose/analyze/fit-remedies.ts',
+      'src/cli/diagnose/problems/cause-remedies.ts',
+      'src/systems/shared/redis/blocking-scripts.ts',
+      'src/systems/redis-cluster/lost-shards.ts',
+      'src/agent/report/findings/divergence.ts',
+      'src/agent/report/findings/stale-addresses.ts',
       // This file converts the text of custom profiles and of earlier releases.
-      'src/report/text-remedies.ts',
+      'src/agent/report/text-remedies.ts',
     ],
     'add the steps of a new file to REMEDIES',
   );
@@ -337,30 +337,34 @@ interface TestedStep {
   readonly runBy: Readonly<Record<string, string>>;
 }
 
-const DRILLS = 'test/cluster/drills/data-incidents.ts';
+const DRILLS = 'test/extended/cluster/drills/data-incidents.ts';
 
 const TESTED_STEPS: readonly TestedStep[] = [
   {
     step: /^zkTxnLogToolkit/,
-    printedIn: ['src/profiles/logs/zookeeper-repair.ts'],
+    printedIn: ['src/systems/zookeeper/log-repairs.ts'],
     runBy: { [COMPARISONS]: "listPrintedSteps('zookeeper', 'snapshot-missing')" },
   },
   {
     step: /^etcdctl member remove/,
-    printedIn: ['src/cli/profiles/etcd-members.ts'],
-    runBy: { 'test/lab/scenarios/etcd-members.long.test.ts': 'listUnstartedVoterSteps(' },
+    printedIn: ['src/systems/etcd/voters.ts'],
+    runBy: { 'test/extended/lab/scenarios/etcd-members.long.test.ts': 'listUnstartedVoterSteps(' },
   },
   {
     step: /^move version-2/i,
-    printedIn: ['src/profiles/zookeeper.ts', 'runbook: data-diverged', 'runbook: ran-standalone'],
+    printedIn: [
+      'src/systems/zookeeper/profile.ts',
+      'runbook: data-diverged',
+      'runbook: ran-standalone',
+    ],
     runBy: {
       [DRILLS]: "'move-version-2'",
-      'test/cluster/scenarios/rollout-faults.test.ts': '/data/version-2.standalone',
+      'test/extended/cluster/scenarios/rollout-faults.test.ts': '/data/version-2.standalone',
     },
   },
   {
     step: /^move \$\{files\}|^cluster failover/i,
-    printedIn: ['src/profiles/logs/redis-repair.ts', 'runbook: redis-cluster'],
+    printedIn: ['src/systems/shared/redis/log-repairs.ts', 'runbook: redis-cluster'],
     runBy: {
       [DRILLS]: "'move-append-only-files'",
       [REDIS_REPAIRS]: "for (const mode of ['FORCE', 'TAKEOVER'])",
@@ -374,17 +378,17 @@ const TESTED_STEPS: readonly TestedStep[] = [
   {
     step: /^cluster create/,
     printedIn: [
-      'src/profiles/redis-cluster.ts',
-      'src/cli/problems/cause-remedies.ts',
+      'src/systems/redis-cluster/profile.ts',
+      'src/cli/diagnose/problems/cause-remedies.ts',
       'runbook: cluster-not-created',
       'deploy/PROFILES.md',
     ],
-    runBy: { 'test/lab/systems/redis/redis.ts': "'--cluster', 'create'" },
+    runBy: { 'test/extended/lab/systems/redis/redis.ts': "'--cluster', 'create'" },
   },
   {
     step: /REPLICAOF|SENTINEL REMOVE/,
     printedIn: [
-      'src/profiles/redis-sentinel.ts',
+      'src/systems/redis-sentinel/profile.ts',
       'runbook: QuorumTwoLeaders',
       'runbook: primary-lost',
     ],
@@ -392,18 +396,20 @@ const TESTED_STEPS: readonly TestedStep[] = [
   },
   {
     step: /^CLUSTER REPLICATE/,
-    printedIn: ['src/profiles/redis-cluster.ts', 'src/cli/profiles/redis-shards.ts'],
+    printedIn: ['src/systems/redis-cluster/profile.ts', 'src/systems/redis-cluster/lost-shards.ts'],
     runBy: { [MOVED_PODS]: "{ 'MASTER-ID': id }" },
   },
   {
     step: /SENTINEL RESET/,
-    printedIn: ['src/profiles/redis-sentinel.ts', 'runbook: former-voters'],
-    runBy: { 'test/lab/accuracy/outages/redis-roles.ts': "'SENTINEL RESET lab'" },
+    printedIn: ['src/systems/redis-sentinel/profile.ts', 'runbook: former-voters'],
+    runBy: { 'test/extended/lab/accuracy/outages/redis-roles.ts': "'SENTINEL RESET lab'" },
   },
   {
     step: /initial_master_nodes/,
-    printedIn: ['src/profiles/logs/elasticsearch.ts'],
-    runBy: { 'test/lab/systems/elasticsearch/elasticsearch.ts': 'cluster.initial_master_nodes' },
+    printedIn: ['src/systems/elasticsearch/logs.ts'],
+    runBy: {
+      'test/extended/lab/systems/elasticsearch/elasticsearch.ts': 'cluster.initial_master_nodes',
+    },
   },
 ];
 
@@ -422,12 +428,12 @@ const HARMLESS_PHRASES = [
 
 /** The files that contain advice. The handovers of `rollout` are steps of the program, and have their own tests. */
 const SOURCES = [
-  'src/profiles',
-  'src/problems',
-  'src/report',
-  'src/cli/problems',
-  'src/cli/profiles',
-  'src/cli/inspection',
+  'src/systems',
+  'src/common/problems',
+  'src/agent/report',
+  'src/cli/diagnose/problems',
+  'src/cli/shared',
+  'src/cli/diagnose',
   'src/cli/rollout/refusal-remedies.ts',
   'src/cli/rollout/state.ts',
   'deploy/generate/prometheus',

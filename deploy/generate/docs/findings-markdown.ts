@@ -1,4 +1,4 @@
-import { FINDING_CODES } from '../../../src/problems/findings.ts';
+import { FINDING_CODES } from '../../../src/common/problems/findings.ts';
 import { code, renderTable } from './markdown-table.ts';
 
 /** Lists the findings by severity, with links to the runbook. */

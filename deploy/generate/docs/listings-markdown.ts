@@ -1,4 +1,4 @@
-import { SUPPORTED_FORMATS } from '../../../src/cli/listings/formats.ts';
+import { SUPPORTED_FORMATS } from '../../../src/cli/scan/listings/formats.ts';
 import { renderTable } from './markdown-table.ts';
 
 /** Lists the formats that `scan --input` accepts. */

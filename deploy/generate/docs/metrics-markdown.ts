@@ -1,4 +1,4 @@
-import { METRICS } from '../../../src/http/metrics.ts';
+import { METRICS } from '../../../src/agent/http/metrics.ts';
 import { code, renderTable } from './markdown-table.ts';
 
 /** Lists every metric with its labels in PromQL notation. */

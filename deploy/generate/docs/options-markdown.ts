@@ -1,6 +1,6 @@
-import { describeOption, formatOptionSyntax } from '../../../src/commands/help.ts';
-import { COMMAND_HELP } from '../../../src/config/commands.ts';
-import { COMMANDS, SERVE_AND_SCAN_OPTION_GROUPS } from '../../../src/config/options.ts';
+import { COMMAND_HELP } from '../../../src/agent/config/commands.ts';
+import { COMMANDS, SERVE_AND_SCAN_OPTION_GROUPS } from '../../../src/agent/config/options.ts';
+import { describeOption, formatOptionSyntax } from '../../../src/cli/help/help.ts';
 import { code, renderTable } from './markdown-table.ts';
 
 /** Lists the commands with the purpose and the exit codes that their help shows. */

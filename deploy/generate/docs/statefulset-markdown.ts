@@ -1,6 +1,5 @@
 import { Document, isCollection, isScalar, visit, type YAMLMap } from 'yaml';
-import { CONTAINER_NAME } from '../../../src/cli/kubernetes/pods.ts';
-import { SIDECAR_RESOURCES } from '../../../src/cli/manifests/resources.ts';
+import { SIDECAR_RESOURCES } from '../../../src/cli/inject/resources.ts';
 import {
   buildReadinessProbe,
   buildSecurityContext,
@@ -13,8 +12,9 @@ import {
   SIDECAR_USER_ID,
   type SidecarPlan,
   STATEFULSET_READINESS_SETTINGS,
-} from '../../../src/cli/manifests/sidecar.ts';
-import { readPackageVersion } from '../../../src/util/version.ts';
+} from '../../../src/cli/inject/sidecar.ts';
+import { CONTAINER_NAME } from '../../../src/cli/kubectl/pods.ts';
+import { readPackageVersion } from '../../../src/common/util/version.ts';
 
 /** The plan names no Service, because the sidecar reads that name from the pod's /etc/hosts. */
 const PLAN: SidecarPlan = {

@@ -1,6 +1,6 @@
-import { OPERATORS } from '../../../src/cli/profiles/operators.ts';
-import { PROFILES } from '../../../src/profiles/index.ts';
-import { LISTENING_RULES } from '../../../src/profiles/listening-rules.ts';
+import { OPERATORS } from '../../../src/cli/inject/operators.ts';
+import { PROFILES } from '../../../src/systems/index.ts';
+import { LISTENING_RULES } from '../../../src/systems/listening-rules.ts';
 import { code, renderTable } from './markdown-table.ts';
 
 const DATA_CHECKS = {

@@ -1,4 +1,4 @@
-import type { AlertName } from '../../../src/problems/alert-names.ts';
+import type { AlertName } from '../../../src/common/problems/alert-names.ts';
 import type { RecordingRules } from './records.ts';
 import type { RuleSettings } from './settings.ts';
 import type { AnnotationTemplates } from './templates.ts';

@@ -1,4 +1,4 @@
-import type { AlertName } from '../../../src/problems/alert-names.ts';
+import type { AlertName } from '../../../src/common/problems/alert-names.ts';
 import type { Alert } from './alert.ts';
 import { buildAlerts } from './rules.ts';
 import type { RuleSettings } from './settings.ts';

@@ -1,4 +1,4 @@
-import type { AlertName } from '../../../src/problems/alert-names.ts';
+import type { AlertName } from '../../../src/common/problems/alert-names.ts';
 import { type Alert, type AlertContext, ENSEMBLE_PAGES } from './alert.ts';
 import { buildCertificateAlert } from './certificate-alert.ts';
 import { buildMemberFlappingAlert } from './flapping-alert.ts';

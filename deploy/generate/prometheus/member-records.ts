@@ -1,4 +1,4 @@
-import type { FindingCode } from '../../../src/problems/findings.ts';
+import type { FindingCode } from '../../../src/common/problems/findings.ts';
 import { buildSidecarUpQuery, formatLabels, type RecordingRule } from './promql.ts';
 import type { RuleSettings } from './settings.ts';
 

@@ -2,7 +2,7 @@
  * The sidecars keep the time and name the reason, and these rules only combine the members. Every join of
  * scraped and recorded series has `on (…)`, because vmalert and Thanos can add labels to their results.
  */
-import { listFindingCodes } from '../../../src/problems/findings.ts';
+import { listFindingCodes } from '../../../src/common/problems/findings.ts';
 import { buildConcurrentWritersRecord } from './concurrent-writers.ts';
 import { excludeDeparted, type MemberRecords } from './member-records.ts';
 import { formatLabels, matchFindings, maxBy, type RecordingRule } from './promql.ts';

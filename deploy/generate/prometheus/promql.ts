@@ -1,6 +1,6 @@
 /** PromQL fragments that several rules and dashboards share. */
-import type { AlertName } from '../../../src/problems/alert-names.ts';
-import { listAlertedFindings } from '../../../src/problems/findings.ts';
+import type { AlertName } from '../../../src/common/problems/alert-names.ts';
+import { listAlertedFindings } from '../../../src/common/problems/findings.ts';
 import type { RuleSettings } from './settings.ts';
 
 /** An aggregate that Prometheus evaluates once for the alerts and dashboards. */

@@ -1,5 +1,5 @@
 import { Document, isMap, visit } from 'yaml';
-import { wrapWithIndent } from '../../../src/util/text-layout.ts';
+import { wrapWithIndent } from '../../../src/common/util/text-layout.ts';
 import type { Alert, AlertContext } from './alert.ts';
 import { buildEnsembleAlerts } from './ensemble-alerts.ts';
 import { buildMemberAlerts } from './member-alerts.ts';

@@ -1,9 +1,9 @@
-import { readMembersFile } from '../../collectors/zookeeper/members-file.ts';
-import { resolveConfigFilePorts } from '../../collectors/zookeeper/parse-members-file.ts';
-import type { Settings } from '../../config/settings.ts';
-import { overridePorts } from '../../profiles/index.ts';
-import { getErrorMessage } from '../../util/pure/errors.ts';
-import { readConfigFileOrPipe } from '../../util/regular-file.ts';
+import { getErrorMessage } from '../../common/util/pure/errors.ts';
+import { readConfigFileOrPipe } from '../../common/util/regular-file.ts';
+import { overridePorts } from '../../systems/index.ts';
+import { readMembersFile } from '../../systems/zookeeper/members/members-file.ts';
+import { resolveConfigFilePorts } from '../../systems/zookeeper/members/parse-members-file.ts';
+import type { Settings } from './settings.ts';
 
 /**
  * Applies the members and ports of `--members-file` to the command. `--ports` takes precedence.

@@ -1,7 +1,7 @@
 import { isMap, isNode, isScalar, Lexer, LineCounter, parseDocument, type YAMLError } from 'yaml';
+import { formatTypoSuggestion, quote, UsageError } from '../../common/input/usage-error.ts';
 import { SERVE_AND_SCAN_OPTIONS } from './options.ts';
 import type { RawSetting, RawSettings } from './sources.ts';
-import { formatTypoSuggestion, quote, UsageError } from './usage-error.ts';
 
 /** Describes the YAML syntax that each type of option accepts. Error messages quote these texts. */
 const ACCEPTED_FORMS = {

@@ -1,12 +1,13 @@
-import { stripDomain } from '../model/member-names.ts';
-import { formatPodFqdn, type PodIdentity, UNKNOWN_POD } from '../model/names.ts';
+import { normalizeHostName } from '../../common/input/hosts.ts';
+import { formatTypoSuggestion, quote, UsageError } from '../../common/input/usage-error.ts';
+import { stripDomain } from '../../common/model/member-names.ts';
+import { formatPodFqdn, type PodIdentity, UNKNOWN_POD } from '../../common/model/names.ts';
 import type {
   ConfiguredEnsembleMember,
   Ensemble,
   HostName,
   ServiceName,
-} from '../model/settings.ts';
-import { normalizeHostName } from './hosts.ts';
+} from '../../common/model/settings.ts';
 import { ENSEMBLE_OPTIONS, type Option } from './options.ts';
 import {
   describeOptionSource,
@@ -16,7 +17,6 @@ import {
   resolveExclusiveOptions,
   withErrorContext,
 } from './sources.ts';
-import { formatTypoSuggestion, quote, UsageError } from './usage-error.ts';
 
 const MEMBERSHIP_OPTIONS: readonly Option[] = [
   ENSEMBLE_OPTIONS.members,

@@ -1,7 +1,7 @@
 /** Guesses the system from single ports, because some servers open their other ports only in a quorum. */
-import { isPeerPort, type Profile } from '../model/profile.ts';
-import { overridePorts, PROFILES } from './index.ts';
-import { COMMON_PORTS, LISTENING_RULES } from './listening-rules.ts';
+import { isPeerPort, type Profile } from '../../common/model/profile.ts';
+import { overridePorts, PROFILES } from '../../systems/index.ts';
+import { COMMON_PORTS, LISTENING_RULES } from '../../systems/listening-rules.ts';
 
 interface Guess {
   readonly profile: Profile;

@@ -1,6 +1,13 @@
-import type { Profile } from '../model/profile.ts';
-import { DEFAULT_PROFILE } from '../profiles/index.ts';
-import { getErrorCode } from '../util/pure/errors.ts';
+import {
+  describeErrorCode,
+  formatTypoSuggestion,
+  quote,
+  UsageError,
+} from '../../common/input/usage-error.ts';
+import { AUTO_DETECT_PROFILE, getBuiltInProfile } from '../../common/input/values.ts';
+import type { Profile } from '../../common/model/profile.ts';
+import { getErrorCode } from '../../common/util/pure/errors.ts';
+import { DEFAULT_PROFILE } from '../../systems/index.ts';
 import { COMPLETION_SHELLS, JSON_SCHEMA_NAMES, type SchemaName, type Shell } from './commands.ts';
 import {
   COMMANDS,
@@ -33,8 +40,6 @@ import {
   readEnvironment,
   resolveExclusiveOptions,
 } from './sources.ts';
-import { describeErrorCode, formatTypoSuggestion, quote, UsageError } from './usage-error.ts';
-import { AUTO_DETECT_PROFILE, getBuiltInProfile } from './values.ts';
 
 /** The command to run, with all its settings resolved. */
 export type ParsedCliCommand =

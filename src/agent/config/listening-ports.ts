@@ -1,7 +1,7 @@
-import { getPortSpec, type Profile } from '../model/profile.ts';
-import type { Socket } from '../model/socket.ts';
-import { overridePorts, type PortOverride, PROFILES } from './index.ts';
-import { LISTENING_RULES } from './listening-rules.ts';
+import { getPortSpec, type Profile } from '../../common/model/profile.ts';
+import type { Socket } from '../../common/model/socket.ts';
+import { overridePorts, type PortOverride, PROFILES } from '../../systems/index.ts';
+import { LISTENING_RULES } from '../../systems/listening-rules.ts';
 
 /** The address and owner of a listening socket, which are used to detect the clustered system. */
 export type Listener = Pick<Socket, 'local' | 'owner'>;

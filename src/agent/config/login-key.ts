@@ -1,6 +1,10 @@
-import { LOGIN_PARTS, type LoginKey } from '../model/login-key.ts';
-import { UsageError } from './usage-error.ts';
-import { createListOptionType, type OptionValueType, parseSecretName } from './values.ts';
+import { UsageError } from '../../common/input/usage-error.ts';
+import {
+  createListOptionType,
+  type OptionValueType,
+  parseSecretName,
+} from '../../common/input/values.ts';
+import { LOGIN_PARTS, type LoginKey } from '../../common/model/login-key.ts';
 
 /** Kubernetes rejects a pod that projects the key `.` or one that starts with `..`. */
 const LOGIN_KEY = /^([\w.]+)=([a-z0-9.-]+)\/(?!\.\.|\.$)([\w.-]{1,253})$/;

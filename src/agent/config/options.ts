@@ -1,8 +1,3 @@
-import { MESH_KINDS, type MeshKind } from '../model/link.ts';
-import type { SocketSourceName, StatusQueryTarget } from '../model/settings.ts';
-import { POD_MANAGEMENT_POLICIES } from '../model/settings.ts';
-import { ROLLOUT_RISKS } from '../problems/rollout-risks.ts';
-import { DEFAULT_PROFILE } from '../profiles/index.ts';
 import {
   normalizeHostName,
   parseEnvoyAdminAddress,
@@ -11,8 +6,7 @@ import {
   parseNamespaceName,
   parsePodAddress,
   parseServiceName,
-} from './hosts.ts';
-import { loginKeysOptionType } from './login-key.ts';
+} from '../../common/input/hosts.ts';
 import {
   booleanOptionType,
   createBooleanOptionType,
@@ -35,7 +29,13 @@ import {
   podOptionType,
   portOverrideOptionType,
   profileOrAutoOptionType,
-} from './values.ts';
+} from '../../common/input/values.ts';
+import { MESH_KINDS, type MeshKind } from '../../common/model/link.ts';
+import type { SocketSourceName, StatusQueryTarget } from '../../common/model/settings.ts';
+import { POD_MANAGEMENT_POLICIES } from '../../common/model/settings.ts';
+import { ROLLOUT_RISKS } from '../../common/problems/rollout-risks.ts';
+import { DEFAULT_PROFILE } from '../../systems/index.ts';
+import { loginKeysOptionType } from './login-key.ts';
 
 export const COMMANDS = [
   'serve',

@@ -1,9 +1,9 @@
-import type { Profile, QuorumRule } from '../model/profile.ts';
-import { profileSchema } from '../model/profile-schema.ts';
+import { formatTypoSuggestion, quote, UsageError } from '../../common/input/usage-error.ts';
+import { validatePortOverrides } from '../../common/input/values.ts';
+import type { Profile, QuorumRule } from '../../common/model/profile.ts';
+import { profileSchema } from '../../common/model/profile-schema.ts';
 import { parseYamlFile, withPasteHint } from './config-file.ts';
 import { upgradeProfile, upgradeProfileSyntax } from './upgrade-profile.ts';
-import { formatTypoSuggestion, quote, UsageError } from './usage-error.ts';
-import { validatePortOverrides } from './values.ts';
 
 /** Parses and validates a custom profile. Throws a UsageError that names the file and the field. */
 export function readProfileFile(file: string, text: string): Profile {

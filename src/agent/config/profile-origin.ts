@@ -3,10 +3,15 @@
  * file lacks, so this module takes them from the built-in profile of the same system. No value in the file
  * changes, except for status rules that are still exactly as a release exported them.
  */
-import type { HttpStatusQuery, PortSpec, Profile, ProfileFile } from '../model/profile.ts';
-import { EXPORTED_STATUS_QUERIES } from '../profiles/exported-queries.ts';
-import { PROFILES } from '../profiles/index.ts';
-import { hashText } from '../util/pure/hash.ts';
+import type {
+  HttpStatusQuery,
+  PortSpec,
+  Profile,
+  ProfileFile,
+} from '../../common/model/profile.ts';
+import { hashText } from '../../common/util/pure/hash.ts';
+import { EXPORTED_STATUS_QUERIES } from '../../systems/exported-queries.ts';
+import { PROFILES } from '../../systems/index.ts';
 
 /** Finds the built-in profile that describes the same software, even if the file has been renamed. */
 export function findOrigin(file: ProfileFile): Profile | undefined {

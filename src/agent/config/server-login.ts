@@ -1,9 +1,9 @@
 /** Combines `--server-client-config` with the login from the sidecar's own variables. */
-import { encodeBasicAuth, type HttpClientConfig } from '../../collectors/client-connection.ts';
-import type { Settings } from '../../config/settings.ts';
-import { DEFAULT_USERS } from '../../profiles/default-users.ts';
-import { areForks } from '../../profiles/guess-system.ts';
-import { PROFILES } from '../../profiles/index.ts';
+import { encodeBasicAuth, type HttpClientConfig } from '../../common/io/client-connection.ts';
+import { DEFAULT_USERS } from '../../systems/default-users.ts';
+import { PROFILES } from '../../systems/index.ts';
+import { areForks } from './guess-system.ts';
+import type { Settings } from './settings.ts';
 
 export function addServerLogin(
   { serverPassword, serverUser, evaluation }: Settings,

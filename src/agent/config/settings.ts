@@ -1,18 +1,20 @@
 import { posix } from 'node:path';
-import type { MeshKind } from '../model/link.ts';
-import { UNKNOWN_POD } from '../model/names.ts';
-import type { Profile } from '../model/profile.ts';
+import { UsageError } from '../../common/input/usage-error.ts';
+import { validatePortOverrides } from '../../common/input/values.ts';
+import type { MeshKind } from '../../common/model/link.ts';
+import { UNKNOWN_POD } from '../../common/model/names.ts';
+import type { Profile } from '../../common/model/profile.ts';
 import type {
   EvaluationSettings,
   ScanSettings,
   SocketSourceName,
   StatusQueryTarget,
-} from '../model/settings.ts';
-import { ONE_SHOT_SETTINGS } from '../model/settings.ts';
-import type { Socket } from '../model/socket.ts';
-import { isLoopback } from '../model/socket.ts';
-import { overridePorts, type PortOverride } from '../profiles/index.ts';
-import { SRVR_PROTOCOL } from '../profiles/zookeeper.ts';
+} from '../../common/model/settings.ts';
+import { ONE_SHOT_SETTINGS } from '../../common/model/settings.ts';
+import type { Socket } from '../../common/model/socket.ts';
+import { isLoopback } from '../../common/model/socket.ts';
+import { overridePorts, type PortOverride } from '../../systems/index.ts';
+import { SRVR_PROTOCOL } from '../../systems/zookeeper/profile.ts';
 import { parsePodIdentity, resolveEnsemble } from './ensemble.ts';
 import {
   DEFAULT_QUERY_SOURCES,
@@ -36,8 +38,6 @@ import {
   resolveExclusiveOptions,
   withErrorContext,
 } from './sources.ts';
-import { UsageError } from './usage-error.ts';
-import { validatePortOverrides } from './values.ts';
 
 /** The settings that `serve` and `scan` share. */
 export interface Settings

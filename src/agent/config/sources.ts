@@ -1,5 +1,12 @@
 import { parseArgs } from 'node:util';
-import { joinWithAnd } from '../util/pure/lists.ts';
+import {
+  findClosestMatch,
+  formatTypoSuggestion,
+  quote,
+  UsageError,
+} from '../../common/input/usage-error.ts';
+import { isValidValue } from '../../common/input/values.ts';
+import { joinWithAnd } from '../../common/util/pure/lists.ts';
 import { applyDefaultSources } from './default-sources.ts';
 import {
   COMMANDS,
@@ -10,8 +17,6 @@ import {
   SERVE_AND_SCAN_OPTIONS,
   toEnvVarName,
 } from './options.ts';
-import { findClosestMatch, formatTypoSuggestion, quote, UsageError } from './usage-error.ts';
-import { isValidValue } from './values.ts';
 
 /** The sources of settings, highest precedence first. */
 const SOURCES = ['flag', 'environment', 'file'] as const;

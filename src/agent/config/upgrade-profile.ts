@@ -2,15 +2,16 @@
  * Converts a profile file of any release to the one form that the rest of the program reads.
  * `upgradeProfileSyntax` runs before the validation, and `upgradeProfile` after it.
  */
-import type { LogSignature } from '../model/log-schema.ts';
-import type { Profile, ProfileFile, StatusQuery } from '../model/profile.ts';
-import { VOLUME_REPAIR_HINT } from '../problems/steps.ts';
-import type { RefusalCode } from '../problems/write-effects.ts';
-import { canShowStopRisk } from '../profiles/system.ts';
-import { SRVR_PROTOCOL } from '../profiles/zookeeper.ts';
+
+import { UsageError } from '../../common/input/usage-error.ts';
+import type { LogSignature } from '../../common/model/log-schema.ts';
+import type { Profile, ProfileFile, StatusQuery } from '../../common/model/profile.ts';
+import { VOLUME_REPAIR_HINT } from '../../common/problems/steps.ts';
+import type { RefusalCode } from '../../common/problems/write-effects.ts';
+import { canShowStopRisk } from '../../systems/shared/profile.ts';
+import { SRVR_PROTOCOL } from '../../systems/zookeeper/profile.ts';
 import { isRecord } from './config-file.ts';
 import { completeFromOrigin, findOrigin } from './profile-origin.ts';
-import { UsageError } from './usage-error.ts';
 
 /** Fills in the keys that other keys imply, and those that later releases have added for the same system. */
 export function upgradeProfile(stored: ProfileFile): Profile {

@@ -1,12 +1,12 @@
 import { isAbsolute, join } from 'node:path';
+import { formatTypoSuggestion, UsageError } from '../../common/input/usage-error.ts';
 import {
   CLIENT_AUTH_TYPES,
   type InlineOrFileSecret,
   type TlsServerConfig,
   type WebConfig,
-} from '../model/web-config.ts';
+} from '../../common/model/web-config.ts';
 import { isRecord, parseSecretYamlFile, withPasteHint } from './config-file.ts';
-import { formatTypoSuggestion, UsageError } from './usage-error.ts';
 
 /** Maps Go's names of TLS versions to those of Node.js. RFC 8996 deprecates the older versions. */
 const VERSIONS = { TLS12: 'TLSv1.2', TLS13: 'TLSv1.3' } as const;

@@ -1,4 +1,4 @@
-import type { Link, PeerConnectionsToProxy } from '../model/link.ts';
+import type { Link, PeerConnectionsToProxy } from '../../common/model/link.ts';
 import {
   type Address,
   type Endpoint,
@@ -7,9 +7,9 @@ import {
   isLoopback,
   isMeshProxySourceAddress,
   type Socket,
-} from '../model/socket.ts';
-import { AMBIENT_TUNNEL_PORT } from '../problems/mesh-advice.ts';
-import { groupBy } from '../util/pure/collections.ts';
+} from '../../common/model/socket.ts';
+import { AMBIENT_TUNNEL_PORT } from '../../common/problems/mesh-advice.ts';
+import { groupBy } from '../../common/util/pure/collections.ts';
 import { MESH_INBOUND_REDIRECT_PORTS, MESH_OUTBOUND_REDIRECT_PORTS } from './mesh.ts';
 import type { SocketOwningProcess, SocketTableWithMesh } from './owners.ts';
 import {

@@ -1,6 +1,6 @@
-import type { EnvoyResponse } from '../model/evidence.ts';
-import type { Mesh, MeshInboundMode, MeshKind } from '../model/link.ts';
-import type { Profile } from '../model/profile.ts';
+import type { EnvoyResponse } from '../../common/model/evidence.ts';
+import type { Mesh, MeshInboundMode, MeshKind } from '../../common/model/link.ts';
+import type { Profile } from '../../common/model/profile.ts';
 import {
   type Address,
   formatOwner,
@@ -10,8 +10,8 @@ import {
   type Owner,
   type Socket,
   type SocketTable,
-} from '../model/socket.ts';
-import { groupBy } from '../util/pure/collections.ts';
+} from '../../common/model/socket.ts';
+import { groupBy } from '../../common/util/pure/collections.ts';
 
 const ISTIO_INBOUND = 15006;
 /** The ports on which mesh proxies accept redirected connections from other pods. */

@@ -1,4 +1,4 @@
-import type { Mesh, ServerSocketOwner } from '../model/link.ts';
+import type { Mesh, ServerSocketOwner } from '../../common/model/link.ts';
 import {
   type Address,
   formatOwner,
@@ -6,8 +6,8 @@ import {
   isLoopback,
   isMeshProxySourceAddress,
   type Socket,
-} from '../model/socket.ts';
-import { groupBy } from '../util/pure/collections.ts';
+} from '../../common/model/socket.ts';
+import { groupBy } from '../../common/util/pure/collections.ts';
 import {
   isBoundToNonPodAddress,
   MESH_INBOUND_REDIRECT_PORTS,

@@ -1,11 +1,17 @@
-import type { Link, Listener, ListenerBindScope, Mesh, ServerSockets } from '../model/link.ts';
+import type {
+  Link,
+  Listener,
+  ListenerBindScope,
+  Mesh,
+  ServerSockets,
+} from '../../common/model/link.ts';
 import {
   getObserverRelayPort,
   isPeerPort,
   listPeerPorts,
   listStatusPorts,
   type Profile,
-} from '../model/profile.ts';
+} from '../../common/model/profile.ts';
 import {
   type Address,
   createOwnAddressTest,
@@ -18,9 +24,9 @@ import {
   type SocketScanCompleteness,
   type SocketTable,
   usesPort,
-} from '../model/socket.ts';
-import { listTestedPorts, TEST_PAYLOAD } from '../model/test-connection.ts';
-import { findMostFrequent } from '../util/pure/collections.ts';
+} from '../../common/model/socket.ts';
+import { listTestedPorts, TEST_PAYLOAD } from '../../common/model/test-connection.ts';
+import { findMostFrequent } from '../../common/util/pure/collections.ts';
 import {
   findInboundPeerConnections,
   findOutboundPeerConnections,

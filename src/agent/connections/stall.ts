@@ -1,6 +1,6 @@
-import type { LinkState, TcpStallReason } from '../model/link.ts';
-import type { Address, Socket, TcpState } from '../model/socket.ts';
-import { groupBy } from '../util/pure/collections.ts';
+import type { LinkState, TcpStallReason } from '../../common/model/link.ts';
+import type { Address, Socket, TcpState } from '../../common/model/socket.ts';
+import { groupBy } from '../../common/util/pure/collections.ts';
 
 /**
  * A connection counts as stalled after this many consecutive retransmissions. The third occurs about 1.4 s after

@@ -1,7 +1,7 @@
 /** Matches connections with the tunnels of Istio's ambient mode, each of which carries many connections. */
 
-import type { Socket, SocketTable } from '../model/socket.ts';
-import { AMBIENT_TUNNEL_PORT } from '../problems/mesh-advice.ts';
+import type { Socket, SocketTable } from '../../common/model/socket.ts';
+import { AMBIENT_TUNNEL_PORT } from '../../common/problems/mesh-advice.ts';
 import { MESH_OUTBOUND_REDIRECT_PORTS } from './mesh.ts';
 import { getLinkState, hasReceivedDataRecently } from './stall.ts';
 

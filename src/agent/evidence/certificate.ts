@@ -1,8 +1,8 @@
 import { X509Certificate } from 'node:crypto';
-import type { Certificate } from '../model/report.ts';
-import { getErrorMessage } from '../util/pure/errors.ts';
-import { MAX_CONFIG_BYTES, readRegularFile } from '../util/regular-file.ts';
-import { type TextFileReader, watchFiles } from './file-watcher.ts';
+import { type TextFileReader, watchFiles } from '../../common/io/file-watcher.ts';
+import type { Certificate } from '../../common/model/report.ts';
+import { getErrorMessage } from '../../common/util/pure/errors.ts';
+import { MAX_CONFIG_BYTES, readRegularFile } from '../../common/util/regular-file.ts';
 
 /**
  * How often the certificate file is checked for changes. A shorter interval would gain little, because the

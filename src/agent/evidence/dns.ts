@@ -1,5 +1,5 @@
 import { Resolver, lookup as systemLookup } from 'node:dns/promises';
-import { toCanonicalAddress } from '../config/hosts.ts';
+import { toCanonicalAddress } from '../../common/input/hosts.ts';
 import {
   DNS_RETRY_MS,
   type DnsAnswer,
@@ -9,11 +9,11 @@ import {
   type PodIdentity,
   toAbsoluteDnsName,
   toSiblingPodName,
-} from '../model/names.ts';
-import type { Address } from '../model/socket.ts';
-import { hasIntervalPassed } from '../util/pure/aligned-timers.ts';
-import { getErrorCode, getErrorMessage } from '../util/pure/errors.ts';
-import { MAX_CONFIG_BYTES, readRegularFile } from '../util/regular-file.ts';
+} from '../../common/model/names.ts';
+import type { Address } from '../../common/model/socket.ts';
+import { hasIntervalPassed } from '../../common/util/pure/aligned-timers.ts';
+import { getErrorCode, getErrorMessage } from '../../common/util/pure/errors.ts';
+import { MAX_CONFIG_BYTES, readRegularFile } from '../../common/util/regular-file.ts';
 
 const IDLE_INTERVAL_MS = 30_000;
 const WAITING_INTERVAL_MS = 3_000;

@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
-import type { InterfaceReport } from '../model/report.ts';
-import type { Address } from '../model/socket.ts';
+import type { InterfaceReport } from '../../common/model/report.ts';
+import type { Address } from '../../common/model/socket.ts';
+import { memoizeLast } from '../../common/util/pure/collections.ts';
 import { readInterfaceCounters } from '../sockets/proc.ts';
-import { memoizeLast } from '../util/pure/collections.ts';
 
 /** A network interface without its traffic counters. */
 type InterfaceInfo = Pick<InterfaceReport, 'name' | 'addresses' | 'mtu' | 'state'>;

@@ -1,7 +1,7 @@
 import { cpus, loadavg } from 'node:os';
 // Importing only this file of the `systeminformation` package saves 1.6 MiB of memory.
 import { mem } from 'systeminformation/linux/mem';
-import type { NodeLoad } from '../model/report.ts';
+import type { NodeLoad } from '../../common/model/report.ts';
 
 /**
  * Creates a function that reads the load average and memory of the Kubernetes node. The load average

@@ -1,6 +1,6 @@
 import { connect } from 'node:net';
-import type { Address } from '../model/socket.ts';
-import { TEST_PAYLOAD } from '../model/test-connection.ts';
+import type { Address } from '../../common/model/socket.ts';
+import { TEST_PAYLOAD } from '../../common/model/test-connection.ts';
 
 const TIMEOUT_MS = 800;
 

@@ -1,10 +1,10 @@
 import { readFile } from 'node:fs/promises';
 import { Router } from 'express';
-import type { SidecarStateReader } from '../model/agent-view.ts';
-import type { EnsembleStatusDocument } from '../model/ensemble.ts';
-import type { Report } from '../model/report.ts';
-import type { Transition } from '../model/transition.ts';
-import { memoizeLast } from '../util/pure/collections.ts';
+import type { SidecarStateReader } from '../../common/model/agent-view.ts';
+import type { EnsembleStatusDocument } from '../../common/model/ensemble.ts';
+import type { Report } from '../../common/model/report.ts';
+import type { Transition } from '../../common/model/transition.ts';
+import { memoizeLast } from '../../common/util/pure/collections.ts';
 import { createEventStreams } from './event-streams.ts';
 import { serializePeerView } from './peer-view.ts';
 
@@ -35,7 +35,9 @@ async function loadReportSchema(): Promise<Buffer> {
     return await readFile(BUILT_SCHEMA_FILE);
   } catch {
     // The file does not exist if the program runs from its TypeScript sources.
-    const { toPublishedJsonSchema, reportSchema } = await import('../model/report-schema.ts');
+    const { toPublishedJsonSchema, reportSchema } = await import(
+      '../../common/model/report-schema.ts'
+    );
     return Buffer.from(JSON.stringify(toPublishedJsonSchema(reportSchema)));
   }
 }

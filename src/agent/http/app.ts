@@ -4,12 +4,12 @@ import express, {
   type RequestHandler,
   Router,
 } from 'express';
-import type { SidecarStateReader } from '../model/agent-view.ts';
+import type { SidecarStateReader } from '../../common/model/agent-view.ts';
+import { createStopAllowedHandler, type StopRequestHandler } from '../../hold/stop-allowed.ts';
 import { createReportRouter } from './api.ts';
 import { createHealthHandlers, hasJsonParameter } from './health.ts';
 import { createMetricsHandler, type MetricsOptions } from './metrics.ts';
 import { createRefreshHandler } from './refresh.ts';
-import { createStopAllowedHandler, type StopRequestHandler } from './stop-allowed.ts';
 
 export interface SidecarHttpAppOptions extends MetricsOptions {
   /**

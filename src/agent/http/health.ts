@@ -1,16 +1,16 @@
 import type { Request, RequestHandler, Response } from 'express';
-import type { SidecarStateReader } from '../model/agent-view.ts';
-import { describeReadiness } from '../model/readiness.ts';
-import { type Check, isCheckNotApplicable, type Report } from '../model/report.ts';
-import type { TcpState } from '../model/socket.ts';
+import type { SidecarStateReader } from '../../common/model/agent-view.ts';
+import { describeReadiness } from '../../common/model/readiness.ts';
+import { type Check, isCheckNotApplicable, type Report } from '../../common/model/report.ts';
+import type { TcpState } from '../../common/model/socket.ts';
 import {
   formatPrimaryFinding,
   groupFindingsByCause,
   isNotServingExplained,
   SYMPTOMS_HEADING,
-} from '../problems/finding-groups.ts';
-import { OUTAGE_REASON_DESCRIPTIONS } from '../problems/outage-reasons.ts';
-import { replaceControlCharacters } from '../util/terminal.ts';
+} from '../../common/problems/finding-groups.ts';
+import { OUTAGE_REASON_DESCRIPTIONS } from '../../common/problems/outage-reasons.ts';
+import { replaceControlCharacters } from '../../common/util/terminal.ts';
 
 /** Responses echo the values of `?exclude`, so their length and number are limited. */
 const MAX_EXCLUDE_CHARS = 64;

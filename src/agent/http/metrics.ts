@@ -1,8 +1,8 @@
 import type { RequestHandler } from 'express';
 import { Counter, Gauge, Registry } from 'prom-client';
-import type { SidecarStateReader } from '../model/agent-view.ts';
-import type { Report } from '../model/report.ts';
-import { memoizeLast } from '../util/pure/collections.ts';
+import type { SidecarStateReader } from '../../common/model/agent-view.ts';
+import type { Report } from '../../common/model/report.ts';
+import { memoizeLast } from '../../common/util/pure/collections.ts';
 import { isReady, type MonitoredTargets } from './health.ts';
 import { serverProxyAndPeerQueryMetrics } from './metrics/collectors.ts';
 import type { BuildInfo, MetricDefinition, MetricsInput, Sample } from './metrics/definition.ts';

@@ -1,6 +1,6 @@
-import { SHARED_QUORUM_FIELDS } from '../model/member-report.ts';
-import type { Report } from '../model/report.ts';
-import { memoizeLast } from '../util/pure/collections.ts';
+import { SHARED_QUORUM_FIELDS } from '../../common/model/member-report.ts';
+import type { Report } from '../../common/model/report.ts';
+import { memoizeLast } from '../../common/util/pure/collections.ts';
 
 /** Returns the part of a report that other members' sidecars read, as one line of JSON. */
 export const serializePeerView = memoizeLast(
@@ -14,7 +14,7 @@ export const fingerprintPeerView = memoizeLast((report: Report): string =>
 );
 
 /**
- * Reduces a report to the fields that `collectors/peer-report.ts` reads, except for the timestamp. The
+ * Reduces a report to the fields that `agent/evidence/peers/peer-report.ts` reads, except for the timestamp. The
  * result has no counters or durations, so it changes only if the member's state changes.
  */
 function selectFieldsForPeers(report: Report): object {

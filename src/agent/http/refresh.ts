@@ -1,5 +1,5 @@
 import type { RequestHandler } from 'express';
-import type { SidecarStateReader } from '../model/agent-view.ts';
+import type { SidecarStateReader } from '../../common/model/agent-view.ts';
 
 /** Creates a middleware that brings the report's counts up to date before a handler reads them. */
 export function createRefreshHandler(

@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import { Router } from 'express';
-import type { SidecarStateReader } from '../model/agent-view.ts';
-import { PEER_REPORT_POLLING_ENDPOINT } from '../model/report-channel.ts';
+import type { SidecarStateReader } from '../../common/model/agent-view.ts';
+import { PEER_REPORT_POLLING_ENDPOINT } from '../../common/model/report-channel.ts';
 import { fingerprintPeerView, serializePeerView } from './peer-view.ts';
 
 interface ReportChannelOptions {

@@ -1,7 +1,7 @@
 import type { IncomingMessage, RequestListener, Server, ServerOptions } from 'node:http';
 import type { Socket } from 'node:net';
-import { http } from '../util/node-http.ts';
-import { groupBy } from '../util/pure/collections.ts';
+import { http } from '../../common/util/node-http.ts';
+import { groupBy } from '../../common/util/pure/collections.ts';
 
 interface ListenOptions {
   /** The address to listen on; `null` for all addresses of both families. */

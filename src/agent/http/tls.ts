@@ -1,6 +1,6 @@
 import { createSecureContext, type TLSSocket } from 'node:tls';
-import type { ClientAuthType, TlsServerConfig } from '../model/web-config.ts';
-import { loadHttps } from '../util/node-http.ts';
+import type { ClientAuthType, TlsServerConfig } from '../../common/model/web-config.ts';
+import { loadHttps } from '../../common/util/node-http.ts';
 import { interceptFirstBytes, type ServerFactory } from './server.ts';
 
 /** A listener's TLS settings, with the PEM contents of its certificate, key and CA files. */

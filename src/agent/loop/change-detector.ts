@@ -1,13 +1,13 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { EnvoyResponse, QueryResults } from '../model/evidence.ts';
-import type { Observation } from '../model/observation.ts';
-import { listPeerPorts, type Profile } from '../model/profile.ts';
+import type { EnvoyResponse, QueryResults } from '../../common/model/evidence.ts';
+import type { Observation } from '../../common/model/observation.ts';
+import { listPeerPorts, type Profile } from '../../common/model/profile.ts';
 import {
   formatFourTuple,
   type Socket,
   type SocketRetentionFilter,
   usesPort,
-} from '../model/socket.ts';
+} from '../../common/model/socket.ts';
 import { HEARTBEAT_INTERVALS_UNTIL_LATE } from '../quorum/connections/heartbeat.ts';
 import { createSampledClientTest } from '../sockets/client-sample.ts';
 

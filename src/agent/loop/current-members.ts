@@ -1,4 +1,5 @@
-import { NO_QUERY_RESULTS, type QueryableMember } from '../model/evidence.ts';
+import { NO_QUERY_RESULTS, type QueryableMember } from '../../common/model/evidence.ts';
+import { memoizeLast } from '../../common/util/pure/collections.ts';
 import { findLeaderMembers } from '../quorum/members/leader-members.ts';
 import {
   listMemberAddresses,
@@ -11,7 +12,6 @@ import {
   isServerListedAlone,
   preferServerReportedMembers,
 } from '../quorum/members/server-voters.ts';
-import { memoizeLast } from '../util/pure/collections.ts';
 import type { PodEnvironmentSnapshot } from './loop.ts';
 
 export type MemberContext = Pick<

@@ -1,4 +1,4 @@
-import type { Report } from '../model/report.ts';
+import type { Report } from '../../common/model/report.ts';
 
 /**
  * Returns true if this member is not ready or not in a quorum, or if any voter is missing from the

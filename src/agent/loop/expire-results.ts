@@ -1,5 +1,5 @@
-import type { QueryResults } from '../model/evidence.ts';
-import { createServerStatus, recordServerStatus } from '../model/server-status.ts';
+import type { QueryResults } from '../../common/model/evidence.ts';
+import { createServerStatus, recordServerStatus } from '../../common/model/server-status.ts';
 
 /** The ages at which results expire if no poll has replaced them. */
 const MAX_AGE_MS = {

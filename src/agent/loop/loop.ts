@@ -1,14 +1,14 @@
-import type { SidecarStateReader } from '../model/agent-view.ts';
-import type { NonSocketHealthInputs } from '../model/observation.ts';
-import type { Report, ShutdownRequestStatus, Verdict } from '../model/report.ts';
-import type { ServerStatus } from '../model/server-status.ts';
+import type { SidecarStateReader } from '../../common/model/agent-view.ts';
+import type { NonSocketHealthInputs } from '../../common/model/observation.ts';
+import type { Report, ShutdownRequestStatus, Verdict } from '../../common/model/report.ts';
+import type { ServerStatus } from '../../common/model/server-status.ts';
 import type {
   Ensemble,
   EvaluationSettings,
   ScanSettings,
   SystemRecognition,
-} from '../model/settings.ts';
-import type { Address, Socket } from '../model/socket.ts';
+} from '../../common/model/settings.ts';
+import type { Address, Socket } from '../../common/model/socket.ts';
 import { buildClientFilter } from '../quorum/members/client-filter.ts';
 import type { PostScanActions } from '../quorum/post-scan-actions.ts';
 import {

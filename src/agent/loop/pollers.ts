@@ -1,27 +1,27 @@
-import type { queryPeers } from '../collectors/peers.ts';
-import { NO_QUERY_RESULTS, type QueryResults } from '../model/evidence.ts';
-import { MIN_TIMEOUTS, type TrackedServerStatus } from '../model/server-status.ts';
+import { NO_QUERY_RESULTS, type QueryResults } from '../../common/model/evidence.ts';
+import { MIN_TIMEOUTS, type TrackedServerStatus } from '../../common/model/server-status.ts';
+import type { queryPeers } from '../evidence/peers/peers.ts';
 import { rememberLeaderMembers } from '../quorum/members/leader-members.ts';
+import { expireQueryResults } from './expire-results.ts';
 import {
   createEnvoyPoller,
   type EnvoyPollerDependencies,
   type EnvoyQueries,
-} from './envoy-poller.ts';
-import { expireQueryResults } from './expire-results.ts';
-import { createMeshTestPoller, type MeshTestDependencies } from './mesh-test-poller.ts';
+} from './mesh/envoy-poller.ts';
+import {
+  createLeaderPortTest,
+  type LeaderPortTest,
+  type LeaderPortTestDependencies,
+} from './mesh/leader-port-test.ts';
+import { createMeshTestPoller, type MeshTestDependencies } from './mesh/mesh-test-poller.ts';
+import { type ElectionPortCheck, MIN_TEST_INTERVAL_MS } from './peers/election-check.ts';
 import {
   choosePeerPollIntervalMs,
   hasPeerChanged,
   type PeerPollerDependencies,
   pollPeers,
-} from './peer-poller.ts';
+} from './peers/peer-poller.ts';
 import { createServerPoller, type ServerPollerDependencies } from './server-poller.ts';
-import { type ElectionPortCheck, MIN_TEST_INTERVAL_MS } from './stop/election-check.ts';
-import {
-  createLeaderPortTest,
-  type LeaderPortTest,
-  type LeaderPortTestDependencies,
-} from './stop/leader-port-test.ts';
 
 const RETRY_AFTER_FAULT_MS = 5_000;
 

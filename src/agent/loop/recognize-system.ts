@@ -1,18 +1,18 @@
 /** Chooses the profile for a server from the listening ports, if the user has named none. */
-import type { Profile } from '../../model/profile.ts';
-import type { SystemRecognition } from '../../model/settings.ts';
-import { areForks, guessSystem, listExtraPorts } from '../../profiles/guess-system.ts';
-import { DEFAULT_PROFILE, type PortOverride } from '../../profiles/index.ts';
+import type { Profile } from '../../common/model/profile.ts';
+import type { SystemRecognition } from '../../common/model/settings.ts';
+import { formatNameList } from '../../common/util/pure/lists.ts';
+import { DEFAULT_PROFILE, type PortOverride } from '../../systems/index.ts';
+import { COMMON_PORTS } from '../../systems/listening-rules.ts';
+import { areForks, guessSystem, listExtraPorts } from '../config/guess-system.ts';
 import {
   describeListeners,
   detectSystemFromListeningPorts,
   type Listener,
   listMatchingSystems,
   MAX_LISTENING_SOCKETS_FOR_DETECTION,
-} from '../../profiles/listening-ports.ts';
-import { COMMON_PORTS } from '../../profiles/listening-rules.ts';
-import { isExporterPort, mayBelongToServer } from '../../report/findings/other-ports.ts';
-import { formatNameList } from '../../util/pure/lists.ts';
+} from '../config/listening-ports.ts';
+import { isExporterPort, mayBelongToServer } from '../report/findings/other-ports.ts';
 
 export interface Match {
   /** A tentative match rests on one port, which another program may use too. */

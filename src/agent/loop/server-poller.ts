@@ -1,10 +1,10 @@
-import type { ServerResponse } from '../collectors/server/adapter.ts';
-import type { QueryResults } from '../model/evidence.ts';
+import type { QueryResults } from '../../common/model/evidence.ts';
 import {
   recordServerStatus,
   type ServerStatus,
   type TrackedServerStatus,
-} from '../model/server-status.ts';
+} from '../../common/model/server-status.ts';
+import type { ServerResponse } from '../../systems/shared/status/adapter.ts';
 
 const INTERVAL_MS = {
   /**

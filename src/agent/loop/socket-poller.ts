@@ -1,10 +1,8 @@
-import { MESH_DETECTION_PORTS, MESH_REDIRECT_PORTS } from '../links/mesh.ts';
-import { detectTcpStall } from '../links/stall.ts';
-import type { ScanReason } from '../model/agent-view.ts';
-import type { NonSocketHealthInputs, Observation } from '../model/observation.ts';
-import type { Profile } from '../model/profile.ts';
-import type { KernelTcpCounters, ScanReport } from '../model/report.ts';
-import type { ScanSettings } from '../model/settings.ts';
+import type { ScanReason } from '../../common/model/agent-view.ts';
+import type { NonSocketHealthInputs, Observation } from '../../common/model/observation.ts';
+import type { Profile } from '../../common/model/profile.ts';
+import type { KernelTcpCounters, ScanReport } from '../../common/model/report.ts';
+import type { ScanSettings } from '../../common/model/settings.ts';
 import {
   type ClientFilter,
   countMalformedRows,
@@ -12,7 +10,11 @@ import {
   type Socket,
   type SocketRetentionFilter,
   type SocketTable,
-} from '../model/socket.ts';
+} from '../../common/model/socket.ts';
+import { hasIntervalPassed } from '../../common/util/pure/aligned-timers.ts';
+import { getErrorMessage } from '../../common/util/pure/errors.ts';
+import { MESH_DETECTION_PORTS, MESH_REDIRECT_PORTS } from '../connections/mesh.ts';
+import { detectTcpStall } from '../connections/stall.ts';
 import { addConnectedPeers } from '../quorum/members/client-filter.ts';
 import type { PostScanActions } from '../quorum/post-scan-actions.ts';
 import {
@@ -30,8 +32,6 @@ import {
   type WatchedPorts,
 } from '../sockets/table.ts';
 import type { CpuMeter } from '../sockets/timing.ts';
-import { hasIntervalPassed } from '../util/pure/aligned-timers.ts';
-import { getErrorMessage } from '../util/pure/errors.ts';
 import { createHealthInputChangeDetector, MANY_CONNECTIONS } from './change-detector.ts';
 import type { SidecarConnectionCounts } from './outbound-connections.ts';
 import type { MetricCounterRecorder } from './totals.ts';

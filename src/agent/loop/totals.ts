@@ -4,11 +4,11 @@ import {
   type ScanError,
   type SidecarCounters,
   toVerdictChangeKey,
-} from '../model/agent-view.ts';
-import type { Profile } from '../model/profile.ts';
-import type { Verdict } from '../model/report.ts';
-import type { Address } from '../model/socket.ts';
-import { createZeroCounts } from '../util/pure/collections.ts';
+} from '../../common/model/agent-view.ts';
+import type { Profile } from '../../common/model/profile.ts';
+import type { Verdict } from '../../common/model/report.ts';
+import type { Address } from '../../common/model/socket.ts';
+import { createZeroCounts } from '../../common/util/pure/collections.ts';
 
 /**
  * The maximum number of addresses for which the mesh proxy's failed connection attempts are

@@ -1,6 +1,6 @@
-import type { Report } from '../model/report.ts';
-import type { Transition } from '../model/transition.ts';
-import type { Severity } from '../problems/severity.ts';
+import type { Report } from '../../common/model/report.ts';
+import type { Transition } from '../../common/model/transition.ts';
+import type { Severity } from '../../common/problems/severity.ts';
 
 /**
  * A field of the health report, such as the role or the readiness, whose changes are recorded in

@@ -1,5 +1,5 @@
-import type { MemberRole } from '../model/vocabulary.ts';
-import type { FindingCode } from '../problems/findings.ts';
+import type { MemberRole } from '../../common/model/vocabulary.ts';
+import type { FindingCode } from '../../common/problems/findings.ts';
 
 /**
  * A string key for a state whose duration is measured across scans, such as `role leader`. The

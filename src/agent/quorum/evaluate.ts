@@ -1,9 +1,9 @@
-import { extractServerSockets } from '../links/server-sockets.ts';
-import type { Observation } from '../model/observation.ts';
-import { getQuorumPort } from '../model/profile.ts';
-import type { EvaluationSettings } from '../model/settings.ts';
-import type { SocketTable } from '../model/socket.ts';
-import { removeQuorumFromProfile } from '../model/without-quorum.ts';
+import type { Observation } from '../../common/model/observation.ts';
+import { getQuorumPort } from '../../common/model/profile.ts';
+import type { EvaluationSettings } from '../../common/model/settings.ts';
+import type { SocketTable } from '../../common/model/socket.ts';
+import { removeQuorumFromProfile } from '../../common/model/without-quorum.ts';
+import { extractServerSockets } from '../connections/server-sockets.ts';
 import { type ConditionTracker, isOneShotScan } from './conditions.ts';
 import {
   findPeersMissingHeartbeats,

@@ -1,7 +1,7 @@
-import type { ServerSockets } from '../model/link.ts';
-import type { Readiness } from '../model/readiness.ts';
-import type { KernelTcpCounters } from '../model/report.ts';
-import type { SocketTable } from '../model/socket.ts';
+import type { ServerSockets } from '../../common/model/link.ts';
+import type { Readiness } from '../../common/model/readiness.ts';
+import type { KernelTcpCounters } from '../../common/model/report.ts';
+import type { SocketTable } from '../../common/model/socket.ts';
 import type { HeartbeatsByPeer, PeerHeartbeatOutage } from './connections/heartbeat.ts';
 import type { PeerEndings } from './connections/peer-endings.ts';
 import type { PeerSilences } from './connections/peer-silence.ts';

@@ -1,7 +1,7 @@
-import type { Link, ServerSockets } from '../model/link.ts';
-import type { Observation } from '../model/observation.ts';
-import type { Ensemble, EvaluationSettings } from '../model/settings.ts';
-import type { Address } from '../model/socket.ts';
+import type { Link, ServerSockets } from '../../common/model/link.ts';
+import type { Observation } from '../../common/model/observation.ts';
+import type { Ensemble, EvaluationSettings } from '../../common/model/settings.ts';
+import type { Address } from '../../common/model/socket.ts';
 import type { ConditionTracker } from './conditions.ts';
 import type { Flag } from './flags.ts';
 import type { Member } from './members/resolve-members.ts';

@@ -1,7 +1,7 @@
 /** Keeps the time of the two conditions that page, so that the alerting rules need no state of their own. */
 
-import { holdsShards } from '../model/profile.ts';
-import type { OutageReason } from '../problems/outage-reasons.ts';
+import { holdsShards } from '../../common/model/profile.ts';
+import type { OutageReason } from '../../common/problems/outage-reasons.ts';
 import type { Evaluation } from './evaluation.ts';
 import { lacksWorkingLink } from './local/missing-peers.ts';
 import { getFreshServerStatus } from './local/server-faults.ts';

@@ -1,6 +1,6 @@
-import { isStartingToRetransmit } from '../links/stall.ts';
-import type { Link } from '../model/link.ts';
-import type { Address } from '../model/socket.ts';
+import type { Link } from '../../common/model/link.ts';
+import type { Address } from '../../common/model/socket.ts';
+import { isStartingToRetransmit } from '../connections/stall.ts';
 import { isHeartbeatNewlyLate } from './connections/heartbeat.ts';
 import {
   getSocketAge,

@@ -1,15 +1,15 @@
-import type { ServerSocketOwner, ServerSockets } from '../model/link.ts';
-import type { DnsAnswers } from '../model/names.ts';
-import type { Observation } from '../model/observation.ts';
-import type { Readiness } from '../model/readiness.ts';
-import type { Ensemble, EvaluationSettings } from '../model/settings.ts';
+import type { ServerSocketOwner, ServerSockets } from '../../common/model/link.ts';
+import type { DnsAnswers } from '../../common/model/names.ts';
+import type { Observation } from '../../common/model/observation.ts';
+import type { Readiness } from '../../common/model/readiness.ts';
+import type { Ensemble, EvaluationSettings } from '../../common/model/settings.ts';
 import {
   type Address,
   formatOwner,
   isMeshProxySourceAddress,
   type SocketRetentionFilter,
-} from '../model/socket.ts';
-import { memoizeLast } from '../util/pure/collections.ts';
+} from '../../common/model/socket.ts';
+import { memoizeLast } from '../../common/util/pure/collections.ts';
 import { type ConditionAges, type TrackedConditionKey, updateConditionAges } from './conditions.ts';
 import {
   isPeerConnectionUsable,

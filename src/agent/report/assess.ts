@@ -1,6 +1,6 @@
-import type { Observation } from '../model/observation.ts';
-import type { Report } from '../model/report.ts';
-import type { EvaluationSettings } from '../model/settings.ts';
+import type { Observation } from '../../common/model/observation.ts';
+import type { Report } from '../../common/model/report.ts';
+import type { EvaluationSettings } from '../../common/model/settings.ts';
 import { evaluateQuorumAndReadiness } from '../quorum/evaluate.ts';
 import { NO_OUTAGES, updateOutages } from '../quorum/outages.ts';
 import {

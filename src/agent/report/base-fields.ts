@@ -1,9 +1,9 @@
-import type { EnvoyResponse, PeerResponse, SrvrResponse } from '../model/evidence.ts';
-import type { Observation } from '../model/observation.ts';
-import type { QueryResultsReport, Report } from '../model/report.ts';
-import type { ServerStatus } from '../model/server-status.ts';
-import type { EvaluationSettings } from '../model/settings.ts';
-import { SCHEMA_VERSION } from '../model/vocabulary.ts';
+import type { EnvoyResponse, PeerResponse, SrvrResponse } from '../../common/model/evidence.ts';
+import type { Observation } from '../../common/model/observation.ts';
+import type { QueryResultsReport, Report } from '../../common/model/report.ts';
+import type { ServerStatus } from '../../common/model/server-status.ts';
+import type { EvaluationSettings } from '../../common/model/settings.ts';
+import { SCHEMA_VERSION } from '../../common/model/vocabulary.ts';
 
 /** The report fields that can be filled in even if the pod's sockets could not be read. */
 type BaseReportFields = Pick<

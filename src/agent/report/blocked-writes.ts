@@ -1,10 +1,10 @@
 /** Applies the catalogue's write effects to the faults of this member. No other code decides that writes fail. */
 
-import type { Finding } from '../model/report.ts';
-import { findRefusal } from '../model/server-status.ts';
-import { findFindingDefinition } from '../problems/findings.ts';
-import type { OutageReason } from '../problems/outage-reasons.ts';
-import { SERVER_REFUSALS, type WriteEffect } from '../problems/write-effects.ts';
+import type { Finding } from '../../common/model/report.ts';
+import { findRefusal } from '../../common/model/server-status.ts';
+import { findFindingDefinition } from '../../common/problems/findings.ts';
+import type { OutageReason } from '../../common/problems/outage-reasons.ts';
+import { SERVER_REFUSALS, type WriteEffect } from '../../common/problems/write-effects.ts';
 import type { Evaluation } from '../quorum/evaluation.ts';
 import { getFreshServerStatus } from '../quorum/local/server-faults.ts';
 import { isCutOff, isOnlyWriter } from '../quorum/local/writer.ts';

@@ -1,18 +1,18 @@
-import { isLinkEstablished, type Link, type Listener } from '../model/link.ts';
-import type { Observation } from '../model/observation.ts';
+import { isLinkEstablished, type Link, type Listener } from '../../common/model/link.ts';
+import type { Observation } from '../../common/model/observation.ts';
 import {
   getConnectionsPerMemberPair,
   isPeerPort,
   type PortSpec,
   requiresConnectionInEachDirection,
-} from '../model/profile.ts';
+} from '../../common/model/profile.ts';
 import {
   describeMissingPod,
   describeReadiness,
   getReadinessOverride,
   type Readiness,
   type ReadinessReport,
-} from '../model/readiness.ts';
+} from '../../common/model/readiness.ts';
 import type {
   Check,
   Finding,
@@ -21,9 +21,9 @@ import type {
   PortReport,
   Report,
   Verdict,
-} from '../model/report.ts';
-import { createTcpStateCounts, isLoopback } from '../model/socket.ts';
-import { formatPrimaryFinding } from '../problems/finding-groups.ts';
+} from '../../common/model/report.ts';
+import { createTcpStateCounts, isLoopback } from '../../common/model/socket.ts';
+import { formatPrimaryFinding } from '../../common/problems/finding-groups.ts';
 import { isOneShotScan } from '../quorum/conditions.ts';
 import {
   getPeerFacingSocket,
@@ -43,7 +43,7 @@ import { buildBaseReportFields } from './base-fields.ts';
 import type { BlockedWrites } from './blocked-writes.ts';
 import { runChecks } from './checks.ts';
 import { isDataCompared } from './findings/divergence.ts';
-import { describeMeshPaths } from './findings/mesh-paths.ts';
+import { describeMeshPaths } from './findings/mesh/paths.ts';
 import { getPeerSidecarsState } from './findings/peer-sidecars.ts';
 import type { OutageCause } from './findings/ranking.ts';
 import { explainUnreadLoss } from './unread-loss.ts';

@@ -1,17 +1,22 @@
-import type { Link } from '../model/link.ts';
-import { isPeerPort, needsMajority, type PortSpec, type Profile } from '../model/profile.ts';
+import type { Link } from '../../common/model/link.ts';
+import {
+  isPeerPort,
+  needsMajority,
+  type PortSpec,
+  type Profile,
+} from '../../common/model/profile.ts';
 import {
   type Check,
   type CheckStatus,
   type Finding,
   NOT_APPLICABLE_REASON_PREFIX,
-} from '../model/report.ts';
+} from '../../common/model/report.ts';
 import {
   countMalformedRows,
   includesAllConnectionsOnPort,
   includesAllListenersOnPort,
-} from '../model/socket.ts';
-import { formatRole, type ServerFault } from '../model/vocabulary.ts';
+} from '../../common/model/socket.ts';
+import { formatRole, type ServerFault } from '../../common/model/vocabulary.ts';
 import { hasHeartbeatTimedOut } from '../quorum/connections/peer-connections.ts';
 import type { Evaluation } from '../quorum/evaluation.ts';
 import {

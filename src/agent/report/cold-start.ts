@@ -3,10 +3,10 @@
  * only once the first is ready, which needs the missing-pod rule, and that rule needs the names of the pods. The probe
  * would pass while the ensemble runs, so the fault would show only in the middle of an outage.
  */
-import { needsMajority } from '../model/profile.ts';
-import type { Report } from '../model/report.ts';
-import type { ServerStatus } from '../model/server-status.ts';
-import type { EvaluationSettings } from '../model/settings.ts';
+import { needsMajority } from '../../common/model/profile.ts';
+import type { Report } from '../../common/model/report.ts';
+import type { ServerStatus } from '../../common/model/server-status.ts';
+import type { EvaluationSettings } from '../../common/model/settings.ts';
 
 export const COLD_START_REASON =
   "as a readiness probe, /readyz needs the number of pods, or the StatefulSet could not start again after all pods have stopped: set QUORUM_PROBE_REPLICAS to the StatefulSet's replicas, or QUORUM_PROBE_POD_MANAGEMENT_POLICY=Parallel if that is its policy";

@@ -1,9 +1,9 @@
-import type { Observation } from '../model/observation.ts';
-import type { Report } from '../model/report.ts';
-import type { EvaluationSettings } from '../model/settings.ts';
-import { createTcpStateCounts } from '../model/socket.ts';
-import { formatFindingRemedy } from '../problems/finding-remedies.ts';
-import { FINDING_SENTENCES } from '../problems/finding-sentences.ts';
+import type { Observation } from '../../common/model/observation.ts';
+import type { Report } from '../../common/model/report.ts';
+import type { EvaluationSettings } from '../../common/model/settings.ts';
+import { createTcpStateCounts } from '../../common/model/socket.ts';
+import { formatFindingRemedy } from '../../common/problems/finding-remedies.ts';
+import { FINDING_SENTENCES } from '../../common/problems/finding-sentences.ts';
 import { createUnknownHealthSummary } from '../quorum/ensemble/summary.ts';
 import { countVoters, getMajoritySize, resolveMembers } from '../quorum/members/resolve-members.ts';
 import { buildBaseReportFields } from './base-fields.ts';

@@ -1,9 +1,9 @@
-import { isPeerPort } from '../model/profile.ts';
-import type { ServerStatus } from '../model/server-status.ts';
-import type { Endpoint, Socket } from '../model/socket.ts';
+import { isPeerPort } from '../../common/model/profile.ts';
+import type { ServerStatus } from '../../common/model/server-status.ts';
+import type { Endpoint, Socket } from '../../common/model/socket.ts';
+import { formatFirstItems } from '../../common/util/pure/lists.ts';
 import type { Evaluation } from '../quorum/evaluation.ts';
 import { findMemberByAddress } from '../quorum/members/resolve-members.ts';
-import { formatFirstItems } from '../util/pure/lists.ts';
 
 /** An endpoint as `ss` prints it: IPv6 addresses in brackets. */
 export function formatEndpoint({ address, port }: Endpoint): string {

@@ -1,6 +1,6 @@
 /** Takes this member's sentence for the page from its findings. The alerting rules choose among the sentences of all members. */
 
-import { hasFindingTrait } from '../problems/findings.ts';
+import { hasFindingTrait } from '../../common/problems/findings.ts';
 import type { Evaluation } from '../quorum/evaluation.ts';
 import type { Outages } from '../quorum/outages.ts';
 import type { OutageCause, RankedFinding } from './findings/ranking.ts';

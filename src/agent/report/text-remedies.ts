@@ -2,11 +2,11 @@
  * Converts remedies that arrive as text to steps. The reports of sidecars, saved folders and custom profiles
  * have such text, and this is the only code that reads its words.
  */
-import type { LogSignature } from '../model/log-schema.ts';
-import { AMBIENT_TUNNEL_PORT, MESH_HINT_BY_KIND } from '../problems/mesh-advice.ts';
-import { listRebuildSteps } from '../problems/rebuild.ts';
-import { fillInRemedy } from '../problems/remedy.ts';
-import { REPLACE_PODS } from '../problems/restart-steps.ts';
+import type { LogSignature } from '../../common/model/log-schema.ts';
+import { AMBIENT_TUNNEL_PORT, MESH_HINT_BY_KIND } from '../../common/problems/mesh-advice.ts';
+import { listRebuildSteps } from '../../common/problems/rebuild.ts';
+import { fillInRemedy } from '../../common/problems/remedy.ts';
+import { REPLACE_PODS } from '../../common/problems/restart-steps.ts';
 import {
   addRequirement,
   createStep,
@@ -14,7 +14,7 @@ import {
   type StepAction,
   type Steps,
   VOLUME_REPAIR_HINT,
-} from '../problems/steps.ts';
+} from '../../common/problems/steps.ts';
 
 export type Sentences = Readonly<Record<string, string>>;
 

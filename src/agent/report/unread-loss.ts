@@ -1,6 +1,6 @@
 /** Recognizes the loss of a server whose effect on writes only the unreadable status would show. */
-import { listOptionalDataPorts } from '../model/profile.ts';
-import { isReadable } from '../model/server-status.ts';
+import { listOptionalDataPorts } from '../../common/model/profile.ts';
+import { isReadable } from '../../common/model/server-status.ts';
 import type { Evaluation } from '../quorum/evaluation.ts';
 import { getFreshServerStatus } from '../quorum/local/server-faults.ts';
 import { mayHaveLostShard, UNREAD_SHARDS_REASON } from '../quorum/local/unread-shards.ts';

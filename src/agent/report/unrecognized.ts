@@ -1,13 +1,13 @@
 /** Keeps a profile that was only guessed from being reported as a fact. */
-import { isPeerPort, type PortSpec } from '../model/profile.ts';
-import type { Finding, Report } from '../model/report.ts';
-import { isReadable, type ServerStatus } from '../model/server-status.ts';
-import { formatFindingRemedy } from '../problems/finding-remedies.ts';
+import { isPeerPort, type PortSpec } from '../../common/model/profile.ts';
+import type { Finding, Report } from '../../common/model/report.ts';
+import { isReadable, type ServerStatus } from '../../common/model/server-status.ts';
+import { formatFindingRemedy } from '../../common/problems/finding-remedies.ts';
+import { formatNameList } from '../../common/util/pure/lists.ts';
 import type { Evaluation } from '../quorum/evaluation.ts';
 import { getListenerState } from '../quorum/local/in-quorum.ts';
 import { getFreshServerStatus } from '../quorum/local/server-faults.ts';
 import { listRequiredPorts } from '../quorum/members/resolve-members.ts';
-import { formatNameList } from '../util/pure/lists.ts';
 import { assignSeverity } from './findings/finding.ts';
 import { describeOtherPorts, isExporterPort, listOtherPorts } from './findings/other-ports.ts';
 import { formatPortNumbersForRole } from './format.ts';

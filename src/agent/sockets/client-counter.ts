@@ -1,4 +1,4 @@
-import type { Address } from '../model/socket.ts';
+import type { Address } from '../../common/model/socket.ts';
 import type { SocketTableEntry } from './table.ts';
 
 /**

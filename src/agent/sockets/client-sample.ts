@@ -21,7 +21,7 @@ import {
   type Socket,
   type SocketRetentionFilter,
   type SocketTable,
-} from '../model/socket.ts';
+} from '../../common/model/socket.ts';
 import type { SocketTableEntry } from './table.ts';
 
 /** A sample has room for one host for each member, and for this many more. */

@@ -1,4 +1,8 @@
-import { formatFourTuple, type Socket, type SocketRetentionFilter } from '../model/socket.ts';
+import {
+  formatFourTuple,
+  type Socket,
+  type SocketRetentionFilter,
+} from '../../common/model/socket.ts';
 import type { AddResult, SocketTableEntry } from './table.ts';
 
 /**

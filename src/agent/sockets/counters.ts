@@ -1,4 +1,4 @@
-import type { InterfaceReport, KernelTcpCounters } from '../model/report.ts';
+import type { InterfaceReport, KernelTcpCounters } from '../../common/model/report.ts';
 
 /**
  * Parses one group of kernel counters, such as `Tcp`, from `/proc/net/snmp` or `/proc/net/netstat`.

@@ -1,4 +1,4 @@
-import { formatFourTuple, type Socket } from '../model/socket.ts';
+import { formatFourTuple, type Socket } from '../../common/model/socket.ts';
 import type { AddResult, SocketTableEntry, WatchedPorts } from './table.ts';
 
 /**

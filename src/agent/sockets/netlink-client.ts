@@ -1,4 +1,4 @@
-import type { Socket } from '../model/socket.ts';
+import type { Socket } from '../../common/model/socket.ts';
 import { getErrnoName, type NetlinkSocket } from './netlink.ts';
 import {
   ADDRESS_FAMILIES,

@@ -1,5 +1,5 @@
-import { TCP_STATES, type TcpState } from '../model/socket.ts';
-import { memoizeByObject } from '../util/pure/collections.ts';
+import { TCP_STATES, type TcpState } from '../../common/model/socket.ts';
+import { memoizeByObject } from '../../common/util/pure/collections.ts';
 import {
   alignToFourBytes,
   createSocketEntryReader,

@@ -1,4 +1,11 @@
-import type { Address, Endpoint, Socket, SocketTimer, TcpInfo, TcpState } from '../model/socket.ts';
+import type {
+  Address,
+  Endpoint,
+  Socket,
+  SocketTimer,
+  TcpInfo,
+  TcpState,
+} from '../../common/model/socket.ts';
 import {
   formatAddress,
   getSocketOwner,

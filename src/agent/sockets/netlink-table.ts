@@ -6,7 +6,7 @@ import {
   type Socket,
   type SocketTable,
   usesPort,
-} from '../model/socket.ts';
+} from '../../common/model/socket.ts';
 import { createSampledClientTest } from './client-sample.ts';
 import { createListeningSocketStore } from './listener-store.ts';
 import type { NetlinkSocket } from './netlink.ts';

@@ -1,6 +1,6 @@
 import { endianness } from 'node:os';
 import { getSystemErrorName } from 'node:util';
-import { getErrorMessage } from '../util/pure/errors.ts';
+import { getErrorMessage } from '../../common/util/pure/errors.ts';
 
 /** A non-blocking NETLINK_SOCK_DIAG socket. Each call returns a byte count or a negative errno. */
 export interface NetlinkSocket {

@@ -1,6 +1,6 @@
 import { isIPv4, isIPv6 } from 'node:net';
 import ipaddr from 'ipaddr.js';
-import type { Address } from '../model/socket.ts';
+import type { Address } from '../../common/model/socket.ts';
 
 /**
  * Normalizes an address printed by `ss` or `netstat -n`. Brackets and the interface scope are

@@ -5,7 +5,7 @@ import {
   type SocketTimer,
   TCP_STATES,
   type TcpState,
-} from '../model/socket.ts';
+} from '../../common/model/socket.ts';
 import type { SocketQueuesAndUid } from './table.ts';
 
 /** The reason why a line of `/proc/net/tcp` or `tcp6` could not be parsed. */

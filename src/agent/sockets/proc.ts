@@ -1,15 +1,15 @@
 import { closeSync, readSync } from 'node:fs';
 import { endianness } from 'node:os';
 import { join } from 'node:path';
-import type { KernelTcpCounters } from '../model/report.ts';
-import { detectKernel, type KernelKind, type SocketTable } from '../model/socket.ts';
-import { getErrorCode } from '../util/pure/errors.ts';
+import type { KernelTcpCounters } from '../../common/model/report.ts';
+import { detectKernel, type KernelKind, type SocketTable } from '../../common/model/socket.ts';
+import { getErrorCode } from '../../common/util/pure/errors.ts';
 import {
   createTooLargeError,
   type OpenFile,
   openRegularFile,
   readRegularFile,
-} from '../util/regular-file.ts';
+} from '../../common/util/regular-file.ts';
 import {
   type InterfaceCounters,
   parseInterfaceCounters,

@@ -1,6 +1,6 @@
-import type { SocketSourceName } from '../model/settings.ts';
-import { formatFourTuple, type SocketTable } from '../model/socket.ts';
-import { getErrorMessage } from '../util/pure/errors.ts';
+import type { SocketSourceName } from '../../common/model/settings.ts';
+import { formatFourTuple, type SocketTable } from '../../common/model/socket.ts';
+import { getErrorMessage } from '../../common/util/pure/errors.ts';
 import { type NetlinkOpenResult, openNetlink } from './netlink.ts';
 import { createNetlinkSocketTableReader, type NetlinkSocketTableReader } from './netlink-table.ts';
 import { PROC_NET_TCP_FILES, readProcSocketTables } from './proc.ts';

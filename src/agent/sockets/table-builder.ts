@@ -6,7 +6,7 @@ import {
   type Socket,
   type SocketTable,
   type TcpState,
-} from '../model/socket.ts';
+} from '../../common/model/socket.ts';
 import { createPerClientConnectionCounter } from './client-counter.ts';
 import { createClientSample } from './client-sample.ts';
 import { createConnectionStore } from './connection-store.ts';

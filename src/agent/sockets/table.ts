@@ -1,5 +1,10 @@
-import { isPeerPort, type Profile } from '../model/profile.ts';
-import type { Socket, SocketRetentionFilter, SocketTable, TcpState } from '../model/socket.ts';
+import { isPeerPort, type Profile } from '../../common/model/profile.ts';
+import type {
+  Socket,
+  SocketRetentionFilter,
+  SocketTable,
+  TcpState,
+} from '../../common/model/socket.ts';
 import type { TimeSliceOptions } from './timing.ts';
 
 /** A socket's queue sizes in bytes and its owner's uid, which is -1 if unknown. */

@@ -1,13 +1,9 @@
 import { existsSync } from 'node:fs';
-import type { DetectionOverrides, DiagnoseTarget } from '../../cli/inspection/request.ts';
-import { DIAGNOSE_OPTIONS as OPTIONS } from '../../config/options.ts';
-import { parseCommandLine, parseOptions } from '../../config/sources.ts';
-import { quote, UsageError } from '../../config/usage-error.ts';
-import {
-  buildKubectlFlags,
-  parseTarget,
-  readDetectionOverrides,
-} from '../shared/cluster-arguments.ts';
+import { DIAGNOSE_OPTIONS as OPTIONS } from '../../agent/config/options.ts';
+import { parseCommandLine, parseOptions } from '../../agent/config/sources.ts';
+import { quote, UsageError } from '../../common/input/usage-error.ts';
+import { buildKubectlFlags, parseTarget, readDetectionOverrides } from './cluster-arguments.ts';
+import type { DetectionOverrides, DiagnoseTarget } from './request.ts';
 
 /** The parsed command line of `diagnose`. */
 export interface DiagnoseSettings {

@@ -1,13 +1,13 @@
 /** Parses the arguments that `diagnose` and `rollout` have in common. */
 
-import type { DetectionOverrides, DiagnoseTarget } from '../../cli/inspection/request.ts';
-import { loadClientConfig } from '../../collectors/peer-client.ts';
-import type { CLUSTER_INSPECTION_OPTIONS } from '../../config/options.ts';
-import { readProfileFile } from '../../config/profile-file.ts';
-import type { OptionValues } from '../../config/sources.ts';
-import { describeFileError, quote, UsageError } from '../../config/usage-error.ts';
-import { AUTO_DETECT_PROFILE } from '../../config/values.ts';
-import { readConfigFileOrPipe } from '../../util/regular-file.ts';
+import type { CLUSTER_INSPECTION_OPTIONS } from '../../agent/config/options.ts';
+import { readProfileFile } from '../../agent/config/profile-file.ts';
+import type { OptionValues } from '../../agent/config/sources.ts';
+import { loadClientConfig } from '../../agent/evidence/peers/peer-client.ts';
+import { describeFileError, quote, UsageError } from '../../common/input/usage-error.ts';
+import { AUTO_DETECT_PROFILE } from '../../common/input/values.ts';
+import { readConfigFileOrPipe } from '../../common/util/regular-file.ts';
+import type { DetectionOverrides, DiagnoseTarget } from './request.ts';
 
 type InspectOptions = OptionValues<typeof CLUSTER_INSPECTION_OPTIONS>;
 

@@ -1,24 +1,23 @@
-import { getWatchedPorts, summarizeSocketScan } from '../../agent/socket-poller.ts';
-import { listDataServerPorts } from '../../collectors/server/stop-requirements.ts';
-import { convertSrvrToStatus } from '../../collectors/zookeeper/srvr.ts';
-import type { QueryResults } from '../../model/evidence.ts';
-import { type DnsAnswers, UNKNOWN_POD } from '../../model/names.ts';
-import { EMPTY_NON_SOCKET_HEALTH_INPUTS } from '../../model/observation.ts';
-import type { Profile } from '../../model/profile.ts';
-import { readDataReading, recordServerStatus } from '../../model/server-status.ts';
-import type { Ensemble, EvaluationSettings } from '../../model/settings.ts';
-import { ONE_SHOT_SETTINGS } from '../../model/settings.ts';
+import { listDataServerPorts } from '../../agent/evidence/server/stop-requirements.ts';
+import { getWatchedPorts, summarizeSocketScan } from '../../agent/loop/socket-poller.ts';
+import { addSecondaryAddresses } from '../../agent/quorum/members/pod-addresses.ts';
+import { parseKernelTcpCounters, parseProcNetCounterGroup } from '../../agent/sockets/counters.ts';
+import type { QueryResults } from '../../common/model/evidence.ts';
+import { type DnsAnswers, UNKNOWN_POD } from '../../common/model/names.ts';
+import { EMPTY_NON_SOCKET_HEALTH_INPUTS } from '../../common/model/observation.ts';
+import type { Profile } from '../../common/model/profile.ts';
+import { readDataReading, recordServerStatus } from '../../common/model/server-status.ts';
+import type { Ensemble, EvaluationSettings } from '../../common/model/settings.ts';
+import { ONE_SHOT_SETTINGS } from '../../common/model/settings.ts';
 import {
   countMalformedRows,
   detectKernel,
   formatFourTuple,
   type Socket,
-} from '../../model/socket.ts';
-import { removeQuorumFromProfile } from '../../model/without-quorum.ts';
-import { PROFILES } from '../../profiles/index.ts';
-import { addSecondaryAddresses } from '../../quorum/members/pod-addresses.ts';
-import { parseKernelTcpCounters, parseProcNetCounterGroup } from '../../sockets/counters.ts';
-import { createLogAnalyzer } from '../logs/analyzer.ts';
+} from '../../common/model/socket.ts';
+import { removeQuorumFromProfile } from '../../common/model/without-quorum.ts';
+import { PROFILES } from '../../systems/index.ts';
+import { convertSrvrToStatus } from '../../systems/zookeeper/status/srvr.ts';
 import type { ParsedEnsembleData } from './analyze/analyze.ts';
 import { missesVoters } from './analyze/causes/scaling-causes.ts';
 import { isContainerFailing } from './analyze/containers.ts';
@@ -36,6 +35,7 @@ import {
 import { isUnansweredRead, parseSocketTable } from './collect/read-pod.ts';
 import { type Membership, resolveMembership } from './collect/resolve-membership.ts';
 import { hasInconclusiveTimeout } from './collect/status-timeouts.ts';
+import { createLogAnalyzer } from './logs/analyzer.ts';
 import type { DetectionOverrides } from './request.ts';
 
 /**

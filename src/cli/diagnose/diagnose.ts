@@ -1,23 +1,23 @@
-import type { EnsembleDiagnosis, Health } from '../../cli/inspection/analyze/schema.ts';
-import { applyDetectionOverrides } from '../../cli/inspection/collect/collect.ts';
-import { addPodLogin } from '../../cli/inspection/collect/fetch-login.ts';
-import { loadCollectedData, saveCollectedData } from '../../cli/inspection/collect/folder.ts';
-import { maskLogin } from '../../cli/inspection/collect/mask-login.ts';
-import type { DataCollectionDependencies } from '../../cli/inspection/collect/read-pod.ts';
-import { diagnoseLogFile } from '../../cli/inspection/explain-log.ts';
-import {
-  analyzeCollectedData,
-  createDataCollectionDependencies,
-  inspectEnsemble,
-} from '../../cli/inspection/inspect.ts';
-import { UsageError } from '../../config/usage-error.ts';
-import type { TerminalOutput } from '../../util/terminal.ts';
+import { UsageError } from '../../common/input/usage-error.ts';
+import type { TerminalOutput } from '../../common/util/terminal.ts';
+import type { EnsembleDiagnosis, Health } from './analyze/schema.ts';
 import {
   type DiagnoseSettings,
   type LiveClusterOptions,
   readDiagnoseArguments,
 } from './arguments.ts';
+import { applyDetectionOverrides } from './collect/collect.ts';
+import { addPodLogin } from './collect/fetch-login.ts';
+import { loadCollectedData, saveCollectedData } from './collect/folder.ts';
+import { maskLogin } from './collect/mask-login.ts';
+import type { DataCollectionDependencies } from './collect/read-pod.ts';
+import { diagnoseLogFile } from './explain-log.ts';
 import { formatDiagnosis, formatHealthSummaryLine } from './format.ts';
+import {
+  analyzeCollectedData,
+  createDataCollectionDependencies,
+  inspectEnsemble,
+} from './inspect.ts';
 
 interface DiagnoseIo extends TerminalOutput {
   /** Resolves when the process receives a stop signal. */

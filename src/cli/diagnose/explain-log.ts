@@ -1,27 +1,15 @@
-import { describeFileError, UsageError } from '../../config/usage-error.ts';
-import type { Profile } from '../../model/profile.ts';
-import { createGeneralState } from '../../problems/repair-state.ts';
-import { selectSteps } from '../../problems/select-steps.ts';
-import { createStep } from '../../problems/steps.ts';
-import { DEFAULT_PROFILE } from '../../profiles/index.ts';
-import { addBuiltInLogRules } from '../../profiles/logs/index.ts';
-import { ZTUNNEL_SIGNATURES } from '../../profiles/logs/ztunnel.ts';
-import { getErrorCode } from '../../util/pure/errors.ts';
-import { joinWithAnd } from '../../util/pure/lists.ts';
-import { openInput } from '../../util/regular-file.ts';
-import { sanitizeLine } from '../../util/terminal.ts';
-import { describeLogLevel } from '../logs/detect-system.ts';
-import { decodeLogInput } from '../logs/input.ts';
-import { reportsFailure, summarizeMessage } from '../logs/notable-messages.ts';
-import { describeOmissions } from '../logs/omissions.ts';
-import {
-  analyzeExportedLog,
-  type ExportedLog,
-  type ServerLog,
-  type SystemChoice,
-} from '../logs/sources.ts';
-import { findScriptExit } from '../logs/start-errors.ts';
-import { CLIENT_LOG_ADVICE } from '../profiles/log-detection.ts';
+import { describeFileError, UsageError } from '../../common/input/usage-error.ts';
+import type { Profile } from '../../common/model/profile.ts';
+import { createGeneralState } from '../../common/problems/repair-state.ts';
+import { selectSteps } from '../../common/problems/select-steps.ts';
+import { createStep } from '../../common/problems/steps.ts';
+import { getErrorCode } from '../../common/util/pure/errors.ts';
+import { joinWithAnd } from '../../common/util/pure/lists.ts';
+import { openInput } from '../../common/util/regular-file.ts';
+import { sanitizeLine } from '../../common/util/terminal.ts';
+import { DEFAULT_PROFILE } from '../../systems/index.ts';
+import { addBuiltInLogRules } from '../../systems/logs.ts';
+import { ZTUNNEL_SIGNATURES } from '../../systems/shared/logs/ztunnel.ts';
 import {
   explainMatch,
   explainUnrecognizedError,
@@ -31,6 +19,18 @@ import {
 import { listLogNotes } from './analyze/log-notes.ts';
 import type { DiagnosedProblem, EnsembleDiagnosis } from './analyze/schema.ts';
 import { type ReportedProblem, reportProblem } from './analyze/schema.ts';
+import { describeLogLevel } from './logs/detect-system.ts';
+import { decodeLogInput } from './logs/input.ts';
+import { CLIENT_LOG_ADVICE } from './logs/log-detection.ts';
+import { reportsFailure, summarizeMessage } from './logs/notable-messages.ts';
+import { describeOmissions } from './logs/omissions.ts';
+import {
+  analyzeExportedLog,
+  type ExportedLog,
+  type ServerLog,
+  type SystemChoice,
+} from './logs/sources.ts';
+import { findScriptExit } from './logs/start-errors.ts';
 
 const PROFILE_SOURCES: Readonly<Record<SystemChoice['by'], string>> = {
   given: '--profile',

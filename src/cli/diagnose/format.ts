@@ -1,32 +1,32 @@
-import { isChange } from '../../cli/inspection/analyze/change-ranking.ts';
-import { isCauseUnknown } from '../../cli/inspection/analyze/observations.ts';
-import { selectPlan } from '../../cli/inspection/analyze/plan.ts';
-import type {
-  DiagnosedMember,
-  DiagnosedProblem,
-  EnsembleDiagnosis,
-  Health,
-} from '../../cli/inspection/analyze/schema.ts';
-import { hasTrait } from '../../cli/problems/causes.ts';
-import { SYMPTOMS_HEADING } from '../../problems/finding-groups.ts';
+import { SYMPTOMS_HEADING } from '../../common/problems/finding-groups.ts';
 import {
   createStep,
   joinStepsWithCommands,
   mergeNotes,
   removeCommands,
-} from '../../problems/steps.ts';
-import { groupBy } from '../../util/pure/collections.ts';
-import { joinWithAnd } from '../../util/pure/lists.ts';
+} from '../../common/problems/steps.ts';
+import { groupBy } from '../../common/util/pure/collections.ts';
+import { joinWithAnd } from '../../common/util/pure/lists.ts';
 import {
   applyStyle,
   formatTable,
   type Style,
   sanitizeLine,
   type TerminalFormat,
-} from '../../util/terminal.ts';
-import { wrapTextToWidth, wrapWithIndent } from '../../util/text-layout.ts';
+} from '../../common/util/terminal.ts';
+import { wrapTextToWidth, wrapWithIndent } from '../../common/util/text-layout.ts';
 import { formatConnectionMatrices } from '../shared/ensemble-table.ts';
 import { formatFindingParts, formatSteps } from '../shared/format-finding.ts';
+import { isChange } from './analyze/change-ranking.ts';
+import { isCauseUnknown } from './analyze/observations.ts';
+import { selectPlan } from './analyze/plan.ts';
+import type {
+  DiagnosedMember,
+  DiagnosedProblem,
+  EnsembleDiagnosis,
+  Health,
+} from './analyze/schema.ts';
+import { hasTrait } from './problems/causes.ts';
 
 const HEALTH_LABELS: Readonly<Record<Health, readonly [string, Style]>> = {
   healthy: ['HEALTHY', 'green'],

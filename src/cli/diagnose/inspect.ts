@@ -1,9 +1,9 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { getStopRequirements } from '../../collectors/server/stop-requirements.ts';
-import { isPeerPort } from '../../model/profile.ts';
-import { acceptsConnectionsAt } from '../../model/socket.ts';
-import { createKubectl } from '../kubernetes/kubectl.ts';
-import { isAmbientPod } from '../kubernetes/mesh-redirection.ts';
+import { getStopRequirements } from '../../agent/evidence/server/stop-requirements.ts';
+import { isPeerPort } from '../../common/model/profile.ts';
+import { acceptsConnectionsAt } from '../../common/model/socket.ts';
+import { createKubectl } from '../kubectl/kubectl.ts';
+import { isAmbientPod } from '../kubectl/mesh-redirection.ts';
 import {
   analyzeEnsemble,
   type EnsembleAnalysis,

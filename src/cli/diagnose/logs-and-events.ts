@@ -1,9 +1,9 @@
 /** Collects the evidence that explains why a member fails, after a first analysis has found that it does. */
 
-import { getStopRequirements } from '../../collectors/server/stop-requirements.ts';
-import type { Profile } from '../../model/profile.ts';
-import type { Kubectl } from '../kubernetes/kubectl.ts';
-import type { PodObject } from '../kubernetes/objects.ts';
+import { getStopRequirements } from '../../agent/evidence/server/stop-requirements.ts';
+import type { Profile } from '../../common/model/profile.ts';
+import type { Kubectl } from '../kubectl/kubectl.ts';
+import type { PodObject } from '../kubectl/objects.ts';
 import { isDnsError, isNewPod } from './analyze/causes/dns-causes.ts';
 import { isPodFailureEvent } from './analyze/causes/event-causes.ts';
 import {

@@ -1,8 +1,8 @@
-import { formatTypoSuggestion, quote } from '../../config/usage-error.ts';
-import { loadRunbook, type Runbook, SETUP_ANCHOR } from '../../http/runbook/lookup.ts';
-import type { RunbookSection } from '../../http/runbook/sections.ts';
-import type { Profile } from '../../model/profile.ts';
-import { PROFILES_WITH_LOGS } from '../../profiles/logs/index.ts';
+import { formatTypoSuggestion, quote } from '../../common/input/usage-error.ts';
+import type { Profile } from '../../common/model/profile.ts';
+import { loadRunbook, type Runbook, SETUP_ANCHOR } from '../../page/runbook/lookup.ts';
+import type { RunbookSection } from '../../page/runbook/sections.ts';
+import { PROFILES_WITH_LOGS } from '../../systems/logs.ts';
 import { formatMarkdownAsText } from './plain-text.ts';
 
 interface ExplainIo {

@@ -1,5 +1,5 @@
 import { Marked } from 'marked';
-import { wrapWithIndent } from '../../util/text-layout.ts';
+import { wrapWithIndent } from '../../common/util/text-layout.ts';
 
 /** Marks a line of a code block. Such lines are not wrapped, so that users can paste them. */
 const CODE_MARK = '\t';

@@ -4,7 +4,7 @@ import {
   type CommandHelp,
   JSON_SCHEMA_NAMES,
   type Shell,
-} from '../config/commands.ts';
+} from '../../agent/config/commands.ts';
 import {
   COMMANDS,
   type Command,
@@ -14,10 +14,14 @@ import {
   type Option,
   type OptionGroups,
   SERVE_AND_SCAN_OPTION_GROUPS,
-} from '../config/options.ts';
-import { AUTO_DETECT_PROFILE } from '../config/values.ts';
-import { PROFILES } from '../profiles/index.ts';
-import { formatTwoColumns, wrapTextToWidth, wrapWithIndent } from '../util/text-layout.ts';
+} from '../../agent/config/options.ts';
+import { AUTO_DETECT_PROFILE } from '../../common/input/values.ts';
+import {
+  formatTwoColumns,
+  wrapTextToWidth,
+  wrapWithIndent,
+} from '../../common/util/text-layout.ts';
+import { PROFILES } from '../../systems/index.ts';
 
 /**
  * Formats the help of one command or of the whole program. Lines are wrapped at `width`, except for

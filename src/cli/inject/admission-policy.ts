@@ -1,7 +1,7 @@
 import { Document } from 'yaml';
-import { UsageError } from '../../config/usage-error.ts';
-import { formatPolicyName, formatPolicyRemoval } from '../../problems/policy-command.ts';
-import { CONTAINER_NAME } from '../kubernetes/pods.ts';
+import { UsageError } from '../../common/input/usage-error.ts';
+import { formatPolicyName, formatPolicyRemoval } from '../../common/problems/policy-command.ts';
+import { CONTAINER_NAME } from '../kubectl/pods.ts';
 import type { FitRules } from './fit.ts';
 import { formatObjectName, type NamedObject } from './manifest.ts';
 import { POD_TRAITS } from './pod-traits.ts';

@@ -1,12 +1,11 @@
 import * as z from 'zod';
-import { getBuiltInProfile } from '../../config/values.ts';
-import { memoizeByObject } from '../../util/pure/collections.ts';
-import type { ContainerObject } from '../kubernetes/objects.ts';
-import { summarizeContainer } from '../kubernetes/pods.ts';
-import { hasParallelPodManagement } from '../kubernetes/stateful-set.ts';
-import { isContainerRunningDataServer } from '../profiles/containers.ts';
-import { readDeclaredVoters, readDeclaredWeights } from '../profiles/from-settings.ts';
-import { OPERATORS } from '../profiles/operators.ts';
+import { getBuiltInProfile } from '../../common/input/values.ts';
+import { memoizeByObject } from '../../common/util/pure/collections.ts';
+import type { ContainerObject } from '../kubectl/objects.ts';
+import { summarizeContainer } from '../kubectl/pods.ts';
+import { hasParallelPodManagement } from '../kubectl/stateful-set.ts';
+import { isContainerRunningDataServer } from '../shared/containers.ts';
+import { readDeclaredVoters, readDeclaredWeights } from '../shared/from-settings.ts';
 import { hasMajority, warnAboutDisruptionBudgets, warnAboutTooFewVoters } from './availability.ts';
 import { findDataContainerInTemplate, warnAboutEphemeralData } from './data-volumes.ts';
 import {
@@ -27,6 +26,7 @@ import {
   warnAboutAmbientElections,
 } from './mesh.ts';
 import { type Advice, createNote } from './messages.ts';
+import { OPERATORS } from './operators.ts';
 import { warnAboutUnlikelyUnits } from './resources.ts';
 import { listServerObstacles } from './server-obstacles.ts';
 import { adviseOnHeadlessService } from './services.ts';

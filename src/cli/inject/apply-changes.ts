@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isCollection, isMap, isPair, type Pair, type YAMLMap } from 'yaml';
-import { isRecord } from '../../config/config-file.ts';
-import { UsageError } from '../../config/usage-error.ts';
+import { isRecord } from '../../agent/config/config-file.ts';
+import { UsageError } from '../../common/input/usage-error.ts';
 import {
   createUneditableManifestError,
   formatLocatedObjectName,

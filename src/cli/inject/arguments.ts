@@ -1,7 +1,4 @@
-import type { AddSidecarOptions, InjectSettings } from '../../cli/manifests/options.ts';
-import { parseResourceOverrides } from '../../cli/manifests/resources.ts';
-import { HEALTH_PORT, SIDECAR_HTTP_PORT } from '../../cli/manifests/sidecar.ts';
-import { INJECT_OPTIONS as OPTIONS, toEnvVarName } from '../../config/options.ts';
+import { INJECT_OPTIONS as OPTIONS, toEnvVarName } from '../../agent/config/options.ts';
 import {
   adviseOnExtraArgument,
   parseCommandLine,
@@ -9,15 +6,18 @@ import {
   parseOptions,
   type RawSettings,
   withErrorContext,
-} from '../../config/sources.ts';
-import { describeFileError, quote, UsageError } from '../../config/usage-error.ts';
-import { AUTO_DETECT_PROFILE } from '../../config/values.ts';
+} from '../../agent/config/sources.ts';
+import { describeFileError, quote, UsageError } from '../../common/input/usage-error.ts';
+import { AUTO_DETECT_PROFILE } from '../../common/input/values.ts';
 import {
   formatPolicyName,
   formatPolicyRemoval,
   formatRestartCommand,
-} from '../../problems/policy-command.ts';
+} from '../../common/problems/policy-command.ts';
+import type { AddSidecarOptions, InjectSettings } from './options.ts';
+import { parseResourceOverrides } from './resources.ts';
 import { readSetOptions } from './set-option.ts';
+import { HEALTH_PORT, SIDECAR_HTTP_PORT } from './sidecar.ts';
 
 const REMOVE_OPTIONS = ['remove', 'statefulset', 'on-delete', 'rolling-update', 'helm'];
 

@@ -1,14 +1,14 @@
 /** Checks whether a restart or a node drain can cost an ensemble its quorum. */
-import { getBuiltInProfile } from '../../config/values.ts';
-import { needsMajority } from '../../model/profile.ts';
-import { memoizeByObject } from '../../util/pure/collections.ts';
+import { getBuiltInProfile } from '../../common/input/values.ts';
+import { needsMajority } from '../../common/model/profile.ts';
+import { memoizeByObject } from '../../common/util/pure/collections.ts';
 import {
   countEvictablePods,
   countToleratedFailures,
   findBudgetsOfPod,
   formatBudgetLimit,
-} from '../kubernetes/disruption-budget.ts';
-import { type DisruptionBudgetObject, parsePods } from '../kubernetes/objects.ts';
+} from '../kubectl/disruption-budget.ts';
+import { type DisruptionBudgetObject, parsePods } from '../kubectl/objects.ts';
 import { findNonVotingRoleSetting } from './declared-config.ts';
 import type { Manifests } from './grouped-manifests.ts';
 import { getInjectedPodLabels, isSameNamespace, type StatefulSet } from './manifest.ts';

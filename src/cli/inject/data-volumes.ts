@@ -1,11 +1,11 @@
 /** Finds the data that a pod loses when it is replaced. */
-import { getBuiltInProfile } from '../../config/values.ts';
-import { describeEphemeralMounts, listWritableMounts } from '../kubernetes/ephemeral-data.ts';
-import type { ContainerObject } from '../kubernetes/objects.ts';
-import { summarizeContainer } from '../kubernetes/pods.ts';
-import { listClaimTemplateNames } from '../kubernetes/stateful-set.ts';
-import { isContainerRunningDataServer } from '../profiles/containers.ts';
-import { DETECTION_RULES } from '../profiles/detection-rules.ts';
+import { getBuiltInProfile } from '../../common/input/values.ts';
+import { DETECTION_RULES } from '../../systems/cli.ts';
+import { describeEphemeralMounts, listWritableMounts } from '../kubectl/ephemeral-data.ts';
+import type { ContainerObject } from '../kubectl/objects.ts';
+import { summarizeContainer } from '../kubectl/pods.ts';
+import { listClaimTemplateNames } from '../kubectl/stateful-set.ts';
+import { isContainerRunningDataServer } from '../shared/containers.ts';
 import { explainMissingQuorumOfSet, listServerSettings } from './declared-config.ts';
 import type { Manifests } from './grouped-manifests.ts';
 import { findServerInTemplate, listAppContainers, type StatefulSet } from './manifest.ts';

@@ -1,19 +1,19 @@
 /** Reads the ports, members and login that the manifests declare for a server. */
 
-import type { LoginKey } from '../../model/login-key.ts';
-import { stripDomain } from '../../model/member-names.ts';
-import { formatPorts, PROFILES } from '../../profiles/index.ts';
-import { memoizeByObject } from '../../util/pure/collections.ts';
-import type { LoginSources } from '../kubernetes/login-sources.ts';
-import type { ContainerObject } from '../kubernetes/objects.ts';
-import { deriveServerAccess, type ServerAccess } from '../kubernetes/pod-login.ts';
-import { listConfigMapNames, listDeclaredPorts, summarizeContainer } from '../kubernetes/pods.ts';
-import { readServerSettings } from '../kubernetes/server-settings.ts';
+import type { LoginKey } from '../../common/model/login-key.ts';
+import { stripDomain } from '../../common/model/member-names.ts';
+import { memoizeByObject } from '../../common/util/pure/collections.ts';
+import { formatPorts, PROFILES } from '../../systems/index.ts';
+import type { LoginSources } from '../kubectl/login-sources.ts';
+import type { ContainerObject } from '../kubectl/objects.ts';
+import { deriveServerAccess, type ServerAccess } from '../kubectl/pod-login.ts';
+import { listConfigMapNames, listDeclaredPorts, summarizeContainer } from '../kubectl/pods.ts';
+import { readServerSettings } from '../kubectl/server-settings.ts';
 import {
   type ContainerSummary,
   isContainerRunningProgram,
   isContainerRunningSystem,
-} from '../profiles/containers.ts';
+} from '../shared/containers.ts';
 import {
   explainMissingQuorum,
   findNonVoterSetting,
@@ -21,7 +21,7 @@ import {
   readDeclaredPorts,
   readDeclaredVoters,
   type ServerConfigSetting,
-} from '../profiles/from-settings.ts';
+} from '../shared/from-settings.ts';
 import { type Manifests, memoizeByName } from './grouped-manifests.ts';
 import {
   findServerInTemplate,

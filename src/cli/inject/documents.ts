@@ -1,9 +1,9 @@
 import { type Document, isMap, Lexer, Parser } from 'yaml';
 import * as z from 'zod';
-import { describeCopyPasteError } from '../../config/config-file.ts';
-import { UsageError } from '../../config/usage-error.ts';
-import { getErrorMessage } from '../../util/pure/errors.ts';
-import { parseServices, type ServiceObject } from '../kubernetes/objects.ts';
+import { describeCopyPasteError } from '../../agent/config/config-file.ts';
+import { UsageError } from '../../common/input/usage-error.ts';
+import { getErrorMessage } from '../../common/util/pure/errors.ts';
+import { parseServices, type ServiceObject } from '../kubectl/objects.ts';
 import { formatObjectName, parseStatefulSet, type StatefulSet } from './manifest.ts';
 import { parseYamlSource, type YamlPath } from './yaml/source.ts';
 

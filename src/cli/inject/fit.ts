@@ -1,7 +1,7 @@
 /** Fits the sidecar's container to its pod, so that the pod is admitted and keeps its QoS class. */
 import { isDeepStrictEqual } from 'node:util';
-import { parseMilliUnits, readResources, sumMilliUnits } from '../kubernetes/pod-resources.ts';
-import { isQuorumProbeContainer, listLongRunningContainers } from '../kubernetes/pods.ts';
+import { parseMilliUnits, readResources, sumMilliUnits } from '../kubectl/pod-resources.ts';
+import { isQuorumProbeContainer, listLongRunningContainers } from '../kubectl/pods.ts';
 import type { StatefulSet } from './manifest.ts';
 import type { Advice } from './messages.ts';
 import {

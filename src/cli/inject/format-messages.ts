@@ -1,6 +1,6 @@
-import type { Message } from '../../cli/manifests/messages.ts';
-import { sanitizeLine } from '../../util/terminal.ts';
-import { wrapWithIndent } from '../../util/text-layout.ts';
+import { sanitizeLine } from '../../common/util/terminal.ts';
+import { wrapWithIndent } from '../../common/util/text-layout.ts';
+import type { Message } from './messages.ts';
 
 const TEXT_INDENT = '  ';
 const COMMAND_INDENT = '    ';

@@ -1,8 +1,8 @@
 /** Refuses the gate where it would deadlock the ensemble, allow several stops, or hide a working server. */
-import { UsageError } from '../../config/usage-error.ts';
-import { resolvePodCount } from '../kubernetes/disruption-budget.ts';
-import { usesOnDeleteStrategy } from '../kubernetes/stateful-set.ts';
-import { explainServiceWithoutMajority, findTiebreakerSetting } from '../profiles/from-settings.ts';
+import { UsageError } from '../../common/input/usage-error.ts';
+import { resolvePodCount } from '../kubectl/disruption-budget.ts';
+import { usesOnDeleteStrategy } from '../kubectl/stateful-set.ts';
+import { explainServiceWithoutMajority, findTiebreakerSetting } from '../shared/from-settings.ts';
 import {
   countMembers,
   countVoters,

@@ -1,5 +1,5 @@
-import { memoizeByObject } from '../../util/pure/collections.ts';
-import { type NetworkPolicy, parseNetworkPolicies } from '../kubernetes/network-policies.ts';
+import { memoizeByObject } from '../../common/util/pure/collections.ts';
+import { type NetworkPolicy, parseNetworkPolicies } from '../kubectl/network-policies.ts';
 import {
   type ConfigMapObject,
   type DisruptionBudgetObject,
@@ -9,7 +9,7 @@ import {
   parseWorkloads,
   type ServiceObject,
   type Workload,
-} from '../kubernetes/objects.ts';
+} from '../kubectl/objects.ts';
 import type { StatefulSet } from './manifest.ts';
 
 /** The Kubernetes objects in the manifests that were passed to `inject`, grouped by kind. */

@@ -1,8 +1,8 @@
-import { getBuiltInProfile, portOverrideOptionType } from '../../config/values.ts';
-import { listOptionalDataPorts } from '../../model/profile.ts';
-import { overridePorts } from '../../profiles/index.ts';
-import type { ContainerObject } from '../kubernetes/objects.ts';
-import { listDeclaredPorts } from '../kubernetes/pods.ts';
+import { getBuiltInProfile, portOverrideOptionType } from '../../common/input/values.ts';
+import { listOptionalDataPorts } from '../../common/model/profile.ts';
+import { overridePorts } from '../../systems/index.ts';
+import type { ContainerObject } from '../kubectl/objects.ts';
+import { listDeclaredPorts } from '../kubectl/pods.ts';
 import { findServerInTemplate, listAppContainers, type StatefulSet } from './manifest.ts';
 import { PROXY } from './mesh.ts';
 import type { SidecarPlan } from './sidecar.ts';

@@ -2,40 +2,32 @@ import { dirname, join } from 'node:path';
 import { getHeapStatistics } from 'node:v8';
 import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js';
 import { parse } from 'yaml';
-import { resolveNamespace } from '../../cli/manifests/admission-policy.ts';
-import { parseManifests } from '../../cli/manifests/documents.ts';
-import { editDocuments } from '../../cli/manifests/edit.ts';
-import { groupManifestsByKind } from '../../cli/manifests/grouped-manifests.ts';
-import {
-  findStatefulSetsWithInvalidReplicas,
-  type StatefulSet,
-} from '../../cli/manifests/manifest.ts';
-import {
-  createNote,
-  type InjectResult,
-  listMessagesAbout,
-  type Message,
-} from '../../cli/manifests/messages.ts';
-import type { InjectSettings } from '../../cli/manifests/options.ts';
+import { isRecord } from '../../agent/config/config-file.ts';
+import { findClosestMatch, quote, UsageError } from '../../common/input/usage-error.ts';
+import { TooManyReplicasError } from '../../common/model/input-limits.ts';
+import { readInput } from '../../common/util/regular-file.ts';
+import { sanitizeLine } from '../../common/util/terminal.ts';
+import { chooseLineWidth } from '../../common/util/text-layout.ts';
+import { readPackageVersion } from '../../common/util/version.ts';
+import { resolveNamespace } from './admission-policy.ts';
+import { explainUnreadableFile, readInjectArguments } from './arguments.ts';
+import { parseManifests } from './documents.ts';
+import { editDocuments } from './edit.ts';
+import { formatMessages } from './format-messages.ts';
+import { groupManifestsByKind } from './grouped-manifests.ts';
+import { writeToHelmConsole } from './helm.ts';
+import { findStatefulSetsWithInvalidReplicas, type StatefulSet } from './manifest.ts';
+import { createNote, type InjectResult, listMessagesAbout, type Message } from './messages.ts';
+import type { InjectSettings } from './options.ts';
 import {
   createMissingSetError,
   generateOperatorPolicies,
   hasSupportedOperatorResource,
   warnAboutUneditableCustomResources,
-} from '../../cli/manifests/policy.ts';
-import { planRemoval } from '../../cli/manifests/remove.ts';
-import { generateStatefulSetPolicies } from '../../cli/manifests/stateful-set-policy.ts';
-import { planAddition } from '../../cli/manifests/transform.ts';
-import { isRecord } from '../../config/config-file.ts';
-import { findClosestMatch, quote, UsageError } from '../../config/usage-error.ts';
-import { TooManyReplicasError } from '../../model/input-limits.ts';
-import { readInput } from '../../util/regular-file.ts';
-import { sanitizeLine } from '../../util/terminal.ts';
-import { chooseLineWidth } from '../../util/text-layout.ts';
-import { readPackageVersion } from '../../util/version.ts';
-import { explainUnreadableFile, readInjectArguments } from './arguments.ts';
-import { formatMessages } from './format-messages.ts';
-import { writeToHelmConsole } from './helm.ts';
+} from './policy.ts';
+import { planRemoval } from './remove.ts';
+import { generateStatefulSetPolicies } from './stateful-set-policy.ts';
+import { planAddition } from './transform.ts';
 
 interface InjectIo {
   readonly out: (text: string) => void;

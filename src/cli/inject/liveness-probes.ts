@@ -18,7 +18,7 @@ interface QuorumCheck {
 
 /**
  * A probe that passes during an outage. It is a `tcpSocket` probe of a port that stays open, unless a test
- * runs it on the real server while the quorum is lost. `test/profiles/advised-probes.test.ts` enforces that.
+ * runs it on the real server while the quorum is lost. `test/systems/advised-probes.test.ts` enforces that.
  */
 export type AdvisedProbe = (
   | { readonly kind: 'tcpSocket'; readonly port: string }

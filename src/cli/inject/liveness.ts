@@ -4,13 +4,13 @@
  */
 import { posix } from 'node:path';
 import * as z from 'zod';
-import type { ContainerObject } from '../kubernetes/objects.ts';
-import { summarizeContainer } from '../kubernetes/pods.ts';
-import { listMountedFiles } from '../kubernetes/used-config-maps.ts';
-import { isContainerRunningDataServer } from '../profiles/containers.ts';
-import { describeProbe, findQuorumCheck, listAdvisedProbes } from '../profiles/liveness-probes.ts';
+import type { ContainerObject } from '../kubectl/objects.ts';
+import { summarizeContainer } from '../kubectl/pods.ts';
+import { listMountedFiles } from '../kubectl/used-config-maps.ts';
+import { isContainerRunningDataServer } from '../shared/containers.ts';
 import { countMembers, type Ensemble } from './availability.ts';
 import type { Manifests } from './grouped-manifests.ts';
+import { describeProbe, findQuorumCheck, listAdvisedProbes } from './liveness-probes.ts';
 import {
   findServerInTemplate,
   isSameNamespace,

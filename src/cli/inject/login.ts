@@ -1,9 +1,9 @@
 /** Decides whether the sidecar can log in to its server, and explains what it lacks. */
 
-import { UsageError } from '../../config/usage-error.ts';
-import { getBuiltInProfile } from '../../config/values.ts';
-import { describeAccess, describeLogin } from '../kubernetes/pod-login.ts';
-import { LOGIN_SETTINGS } from '../profiles/login-settings.ts';
+import { UsageError } from '../../common/input/usage-error.ts';
+import { getBuiltInProfile } from '../../common/input/values.ts';
+import { describeAccess, describeLogin } from '../kubectl/pod-login.ts';
+import { LOGIN_SETTINGS } from '../shared/login-settings.ts';
 import { type Advice, createNote } from './messages.ts';
 import { getMountedLogin, type SidecarPlan } from './sidecar.ts';
 

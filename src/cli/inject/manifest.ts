@@ -1,14 +1,14 @@
 import * as z from 'zod';
-import { matchesSelector } from '../kubernetes/label-selector.ts';
+import { matchesSelector } from '../kubectl/label-selector.ts';
 import {
   type ContainerObject,
   parseStatefulSetManifests,
   type ServiceObject,
   type StatefulSetManifest,
-} from '../kubernetes/objects.ts';
-import { isQuorumProbeContainer, summarizeContainer } from '../kubernetes/pods.ts';
-import { POD_NAME_LABEL } from '../kubernetes/stateful-set.ts';
-import { isContainerRunningSystem } from '../profiles/containers.ts';
+} from '../kubectl/objects.ts';
+import { isQuorumProbeContainer, summarizeContainer } from '../kubectl/pods.ts';
+import { POD_NAME_LABEL } from '../kubectl/stateful-set.ts';
+import { isContainerRunningSystem } from '../shared/containers.ts';
 import { SIDECAR_POD_LABEL } from './sidecar.ts';
 
 /** A StatefulSet manifest whose pod template defines containers, as opposed to a partial patch. */

@@ -1,6 +1,6 @@
 /** Explains `--set members-file` for a file that may not exist yet when the sidecar starts. */
 
-import { isWithin } from '../kubernetes/paths.ts';
+import { isWithin } from '../kubectl/paths.ts';
 import type { StatefulSet } from './manifest.ts';
 import { type Advice, createNote } from './messages.ts';
 import type { SidecarPlan } from './sidecar.ts';

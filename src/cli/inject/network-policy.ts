@@ -5,9 +5,9 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
-import { AMBIENT_TUNNEL_PORT } from '../../problems/mesh-advice.ts';
-import { tryParseJson } from '../../util/pure/json-fields.ts';
-import { type Match, matchAll } from '../../util/pure/match.ts';
+import { AMBIENT_TUNNEL_PORT } from '../../common/problems/mesh-advice.ts';
+import { tryParseJson } from '../../common/util/pure/json-fields.ts';
+import { type Match, matchAll } from '../../common/util/pure/match.ts';
 import {
   allowsPort,
   DIRECTIONS,
@@ -19,9 +19,9 @@ import {
   type NetworkPolicyVerdict,
   type PolicyEndpoint,
   selectsEndpoint,
-} from '../kubernetes/network-policies.ts';
-import { CONTAINER_NAME } from '../kubernetes/pods.ts';
-import { matchIfListed } from '../kubernetes/policy-match.ts';
+} from '../kubectl/network-policies.ts';
+import { CONTAINER_NAME } from '../kubectl/pods.ts';
+import { matchIfListed } from '../kubectl/policy-match.ts';
 import {
   formatObjectName,
   getInjectedPodLabels,

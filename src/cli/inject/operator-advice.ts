@@ -1,11 +1,11 @@
 /** The messages that accompany the admission policy for an operator's resource. */
 
-import { formatRestartCommand } from '../../problems/policy-command.ts';
-import { formatNamespaceFlag, quoteShellArgument } from '../../util/pure/shell.ts';
-import { CONTAINER_NAME } from '../kubernetes/pods.ts';
-import type { CustomResource, OperatorKind } from '../profiles/operators.ts';
+import { formatRestartCommand } from '../../common/problems/policy-command.ts';
+import { formatNamespaceFlag, quoteShellArgument } from '../../common/util/pure/shell.ts';
+import { CONTAINER_NAME } from '../kubectl/pods.ts';
 import { listSidecarPrerequisiteWarnings } from './advice.ts';
 import { type Advice, createNote } from './messages.ts';
+import type { CustomResource, OperatorKind } from './operators.ts';
 import { buildRule, buildScrapeRule, formatCreationCommand } from './separate-policy.ts';
 import { SIDECAR_HTTP_PORT, SIDECAR_USER_ID, type SidecarPlan } from './sidecar.ts';
 

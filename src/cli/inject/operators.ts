@@ -1,6 +1,6 @@
-import { MAX_REPLICAS, TooManyReplicasError } from '../../model/input-limits.ts';
-import type { PortOverride } from '../../profiles/index.ts';
-import { getField, getList } from '../../util/pure/json-fields.ts';
+import { MAX_REPLICAS, TooManyReplicasError } from '../../common/model/input-limits.ts';
+import { getField, getList } from '../../common/util/pure/json-fields.ts';
+import type { PortOverride } from '../../systems/index.ts';
 
 /** A Kubernetes custom resource. */
 export interface CustomResource {

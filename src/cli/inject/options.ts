@@ -1,4 +1,4 @@
-import type { StatusQueryTarget } from '../../model/settings.ts';
+import type { StatusQueryTarget } from '../../common/model/settings.ts';
 import type { EnvOverrides, SidecarOptions } from './sidecar.ts';
 
 /** The parsed command line of `inject`. */

@@ -1,8 +1,8 @@
 /** Reads what an operator's owner reference and labels say about a StatefulSet. */
 
-import { readLabelSettings } from '../kubernetes/server-settings.ts';
-import { DETECTION_RULES } from '../profiles/detection-rules.ts';
-import { findNonVoterSetting } from '../profiles/from-settings.ts';
+import { DETECTION_RULES } from '../../systems/cli.ts';
+import { readLabelSettings } from '../kubectl/server-settings.ts';
+import { findNonVoterSetting } from '../shared/from-settings.ts';
 import { isSameNamespace, type StatefulSet } from './manifest.ts';
 
 /** Returns the operator's resource that describes the StatefulSet's ensemble, and its system. */

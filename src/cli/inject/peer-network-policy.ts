@@ -1,7 +1,7 @@
 /** Opens the sidecar's port with a separate NetworkPolicy, which leaves the user's objects unchanged. */
 
-import { formatNamespaceFlag, quoteShellArgument } from '../../util/pure/shell.ts';
-import { CONTAINER_NAME } from '../kubernetes/pods.ts';
+import { formatNamespaceFlag, quoteShellArgument } from '../../common/util/pure/shell.ts';
+import { CONTAINER_NAME } from '../kubectl/pods.ts';
 import { formatDocument } from './admission-policy.ts';
 import type { Manifests } from './grouped-manifests.ts';
 import { formatObjectName, getPodSelector, isSameNamespace } from './manifest.ts';

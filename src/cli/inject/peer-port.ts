@@ -6,7 +6,7 @@
  * from its input. It therefore excludes the port from the proxy with a pod annotation, which has no
  * effect without Istio and which `inject --remove` can revert from the StatefulSet alone.
  */
-import type { ServiceObject } from '../kubernetes/objects.ts';
+import type { ServiceObject } from '../kubectl/objects.ts';
 import { findHeadlessService, formatObjectName, type StatefulSet } from './manifest.ts';
 import { type Advice, createNote } from './messages.ts';
 import { type FieldChange, type FieldPath, SIDECAR_HTTP_PORT } from './sidecar.ts';

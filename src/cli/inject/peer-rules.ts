@@ -5,15 +5,15 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
-import { AMBIENT_TUNNEL_PORT } from '../../problems/mesh-advice.ts';
-import { memoizeByObject } from '../../util/pure/collections.ts';
-import { tryParseJson } from '../../util/pure/json-fields.ts';
-import { matchesLabelSelector } from '../kubernetes/label-selector.ts';
+import { AMBIENT_TUNNEL_PORT } from '../../common/problems/mesh-advice.ts';
+import { memoizeByObject } from '../../common/util/pure/collections.ts';
+import { tryParseJson } from '../../common/util/pure/json-fields.ts';
+import { matchesLabelSelector } from '../kubectl/label-selector.ts';
 import {
   type NetworkPolicy,
   parseNetworkPolicies,
   RULE_FIELDS,
-} from '../kubernetes/network-policies.ts';
+} from '../kubectl/network-policies.ts';
 import { applyObjectChanges } from './apply-changes.ts';
 import { type ManifestDocument, parseEditedDocument } from './documents.ts';
 import type { Manifests } from './grouped-manifests.ts';

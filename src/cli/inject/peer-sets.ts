@@ -1,4 +1,4 @@
-import { memoizeByObject } from '../../util/pure/collections.ts';
+import { memoizeByObject } from '../../common/util/pure/collections.ts';
 import { readServerConfigFromManifests } from './declared-config.ts';
 import { type Manifests, memoizeByName } from './grouped-manifests.ts';
 import { isSameNamespace, type StatefulSet } from './manifest.ts';

@@ -1,21 +1,21 @@
-import { withErrorContext } from '../../config/sources.ts';
-import { UsageError } from '../../config/usage-error.ts';
+import { withErrorContext } from '../../agent/config/sources.ts';
+import { UsageError } from '../../common/input/usage-error.ts';
 import {
   getBuiltInProfile,
   portOverrideOptionType,
   validatePortOverrides,
-} from '../../config/values.ts';
-import { isTestedAgainstRealServers } from '../../model/profile.ts';
-import type { StatusQueryTarget } from '../../model/settings.ts';
-import { PROFILES } from '../../profiles/index.ts';
-import { SRVR_PROTOCOL } from '../../profiles/zookeeper.ts';
-import { quoteShellArgument } from '../../util/pure/shell.ts';
-import type { ContainerObject } from '../kubernetes/objects.ts';
-import type { ServerAccess } from '../kubernetes/pod-login.ts';
-import { CONTAINER_NAME, summarizeContainer } from '../kubernetes/pods.ts';
-import { hasParallelPodManagement } from '../kubernetes/stateful-set.ts';
-import { detectSystemFromContainers, isContainerRunningProgram } from '../profiles/containers.ts';
-import { declaresDedicatedLeader } from '../profiles/from-settings.ts';
+} from '../../common/input/values.ts';
+import { isTestedAgainstRealServers } from '../../common/model/profile.ts';
+import type { StatusQueryTarget } from '../../common/model/settings.ts';
+import { quoteShellArgument } from '../../common/util/pure/shell.ts';
+import { PROFILES } from '../../systems/index.ts';
+import { SRVR_PROTOCOL } from '../../systems/zookeeper/profile.ts';
+import type { ContainerObject } from '../kubectl/objects.ts';
+import type { ServerAccess } from '../kubectl/pod-login.ts';
+import { CONTAINER_NAME, summarizeContainer } from '../kubectl/pods.ts';
+import { hasParallelPodManagement } from '../kubectl/stateful-set.ts';
+import { detectSystemFromContainers, isContainerRunningProgram } from '../shared/containers.ts';
+import { declaresDedicatedLeader } from '../shared/from-settings.ts';
 import {
   explainMissingQuorumOfSet,
   findNonVotingRoleSetting,

@@ -3,8 +3,8 @@
  * test in CEL. An admission policy must examine each new pod, because a LimitRange adds defaults that no
  * template shows, and because the template can change after the policy was printed.
  */
-import { readResources } from '../kubernetes/pod-resources.ts';
-import { isQuorumProbeContainer } from '../kubernetes/pods.ts';
+import { readResources } from '../kubectl/pod-resources.ts';
+import { isQuorumProbeContainer } from '../kubectl/pods.ts';
 import type { StatefulSet } from './manifest.ts';
 import { type Resources, readAmount } from './resources.ts';
 

@@ -1,14 +1,8 @@
 import * as z from 'zod';
-import { UsageError } from '../../config/usage-error.ts';
-import { formatPolicyCommand } from '../../problems/policy-command.ts';
-import { formatPorts } from '../../profiles/index.ts';
-import { CONTAINER_NAME } from '../kubernetes/pods.ts';
-import {
-  type CustomResource,
-  OPERATORS,
-  type OperatorKind,
-  UNSUPPORTED_OPERATOR_KINDS,
-} from '../profiles/operators.ts';
+import { UsageError } from '../../common/input/usage-error.ts';
+import { formatPolicyCommand } from '../../common/problems/policy-command.ts';
+import { formatPorts } from '../../systems/index.ts';
+import { CONTAINER_NAME } from '../kubectl/pods.ts';
 import {
   assertDistinctPolicyNames,
   formatAdmissionPolicy,
@@ -17,6 +11,12 @@ import {
 import { buildFitRules } from './fit.ts';
 import { type Advice, type InjectResult, listMessagesAbout, type Message } from './messages.ts';
 import { adviseOnOperatorPolicy } from './operator-advice.ts';
+import {
+  type CustomResource,
+  OPERATORS,
+  type OperatorKind,
+  UNSUPPORTED_OPERATOR_KINDS,
+} from './operators.ts';
 import type { AddSidecarOptions } from './options.ts';
 import { resolveSidecarSettings } from './plan.ts';
 import {

@@ -3,12 +3,12 @@
  * protection of the existing sidecar because an option was forgotten.
  */
 import * as z from 'zod';
-import { toEnvVarName } from '../../config/options.ts';
-import { UsageError } from '../../config/usage-error.ts';
-import { formatLoginKeys, LOGIN_PARTS, type LoginKey } from '../../model/login-key.ts';
-import { formatNameList } from '../../util/pure/lists.ts';
-import { quoteShellArgument } from '../../util/pure/shell.ts';
-import { describeAccess, NAMED_FILE_PREFIX } from '../kubernetes/pod-login.ts';
+import { toEnvVarName } from '../../agent/config/options.ts';
+import { UsageError } from '../../common/input/usage-error.ts';
+import { formatLoginKeys, LOGIN_PARTS, type LoginKey } from '../../common/model/login-key.ts';
+import { formatNameList } from '../../common/util/pure/lists.ts';
+import { quoteShellArgument } from '../../common/util/pure/shell.ts';
+import { describeAccess, NAMED_FILE_PREFIX } from '../kubectl/pod-login.ts';
 import {
   formatObjectName,
   isGated,

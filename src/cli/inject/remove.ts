@@ -1,8 +1,8 @@
 /** Prepares manifests that uninstall the quorum-probe sidecar. */
-import { UsageError } from '../../config/usage-error.ts';
-import { quoteShellArgument } from '../../util/pure/shell.ts';
-import { isManagedByFlux } from '../kubernetes/field-manager.ts';
-import { usesOnDeleteStrategy } from '../kubernetes/stateful-set.ts';
+import { UsageError } from '../../common/input/usage-error.ts';
+import { quoteShellArgument } from '../../common/util/pure/shell.ts';
+import { isManagedByFlux } from '../kubectl/field-manager.ts';
+import { usesOnDeleteStrategy } from '../kubectl/stateful-set.ts';
 import { adviseOnApplying } from './advice.ts';
 import { applyObjectChanges } from './apply-changes.ts';
 import { type Ensemble, warnAboutTooFewVoters } from './availability.ts';

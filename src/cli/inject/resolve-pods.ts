@@ -1,9 +1,9 @@
 /** Finds the pods that the StatefulSets of the input will have, and the host names that refer to them. */
 
-import { MAX_REPLICAS, TooManyReplicasError } from '../../model/input-limits.ts';
-import { stripDomain } from '../../model/member-names.ts';
-import { matchesSelector } from '../kubernetes/label-selector.ts';
-import { POD_NAME_LABEL } from '../kubernetes/stateful-set.ts';
+import { MAX_REPLICAS, TooManyReplicasError } from '../../common/model/input-limits.ts';
+import { stripDomain } from '../../common/model/member-names.ts';
+import { matchesSelector } from '../kubectl/label-selector.ts';
+import { POD_NAME_LABEL } from '../kubectl/stateful-set.ts';
 import { type Manifests, memoizeByName } from './grouped-manifests.ts';
 import { formatObjectName, isSameNamespace, type StatefulSet } from './manifest.ts';
 

@@ -1,8 +1,8 @@
 /** The sidecar's requests and limits, and the option `--sidecar-resources`, which changes them. */
-import { quote, UsageError } from '../../config/usage-error.ts';
-import { createListOptionType } from '../../config/values.ts';
-import { NODE_RESOURCES } from '../kubernetes/pod-resources.ts';
-import { parseQuantity } from '../kubernetes/quantity.ts';
+import { quote, UsageError } from '../../common/input/usage-error.ts';
+import { createListOptionType } from '../../common/input/values.ts';
+import { NODE_RESOURCES } from '../kubectl/pod-resources.ts';
+import { parseQuantity } from '../kubectl/quantity.ts';
 
 type Quantities = Readonly<Record<string, string>>;
 export type Resources = { readonly requests?: Quantities; readonly limits?: Quantities };

@@ -1,12 +1,12 @@
 /** Tells the user how to replace the pods of the edited StatefulSets without losing the quorum. */
 
-import { UsageError } from '../../config/usage-error.ts';
-import { stripDomain } from '../../model/member-names.ts';
-import { formatNameList } from '../../util/pure/lists.ts';
-import { formatNamespaceFlag, quoteShellArgument } from '../../util/pure/shell.ts';
-import { formatFailoverFlag } from '../kubernetes/failover-flag.ts';
-import { requiresManualPodReplacement, usesOnDeleteStrategy } from '../kubernetes/stateful-set.ts';
-import { readDeclaredVoters } from '../profiles/from-settings.ts';
+import { UsageError } from '../../common/input/usage-error.ts';
+import { stripDomain } from '../../common/model/member-names.ts';
+import { formatNameList } from '../../common/util/pure/lists.ts';
+import { formatNamespaceFlag, quoteShellArgument } from '../../common/util/pure/shell.ts';
+import { formatFailoverFlag } from '../kubectl/failover-flag.ts';
+import { requiresManualPodReplacement, usesOnDeleteStrategy } from '../kubectl/stateful-set.ts';
+import { readDeclaredVoters } from '../shared/from-settings.ts';
 import type { Ensemble } from './availability.ts';
 import { describeEphemeralData } from './data-volumes.ts';
 import { listServerSettings, listVotingPods } from './declared-config.ts';

@@ -3,15 +3,15 @@
  * isolates the pods that it selects, so one of ours would block the servers' ports if it remained alone.
  * It therefore names the policies that it supplements as its owners, and Kubernetes deletes it with the last of them.
  */
-import { formatNamespaceFlag, quoteShellArgument } from '../../util/pure/shell.ts';
-import { labelSelectorSchema } from '../kubernetes/label-selector.ts';
+import { formatNamespaceFlag, quoteShellArgument } from '../../common/util/pure/shell.ts';
+import { labelSelectorSchema } from '../kubectl/label-selector.ts';
 import {
   type Direction,
   NAMESPACE_NAME_LABEL,
   NETWORK_POLICY_RESOURCE,
   type NetworkPolicy,
   RULE_FIELDS,
-} from '../kubernetes/network-policies.ts';
+} from '../kubectl/network-policies.ts';
 import { type Json, SIDECAR_HTTP_PORT } from './sidecar.ts';
 
 const TYPE = { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy' };

@@ -1,8 +1,9 @@
 /** Warns about settings of the server's manifests that would defeat a later rollout or election. */
-import { getBuiltInProfile } from '../../config/values.ts';
-import { explainHttpPorts } from '../../report/findings/mesh-config-causes.ts';
-import { DETECTION_RULES } from '../profiles/detection-rules.ts';
-import { LOGIN_SETTINGS } from '../profiles/login-settings.ts';
+
+import { explainHttpPorts } from '../../agent/report/findings/mesh/config-causes.ts';
+import { getBuiltInProfile } from '../../common/input/values.ts';
+import { DETECTION_RULES } from '../../systems/cli.ts';
+import { LOGIN_SETTINGS } from '../shared/login-settings.ts';
 import { listServerSettings } from './declared-config.ts';
 import type { Manifests } from './grouped-manifests.ts';
 import { formatObjectName, isServiceOfSet, type StatefulSet } from './manifest.ts';

@@ -3,9 +3,9 @@
  * answer from the Service tells a first start from joining a running ensemble.
  */
 
-import type { Workload } from '../kubernetes/objects.ts';
-import { summarizeContainer } from '../kubernetes/pods.ts';
-import { hasServiceLookupInImage } from '../profiles/containers.ts';
+import type { Workload } from '../kubectl/objects.ts';
+import { summarizeContainer } from '../kubectl/pods.ts';
+import { hasServiceLookupInImage } from '../shared/containers.ts';
 import type { Manifests } from './grouped-manifests.ts';
 import { isSameNamespace, listAppContainers, type StatefulSet } from './manifest.ts';
 import { LOOP_START, listStartScripts, type StartScript } from './start-scripts.ts';

@@ -4,13 +4,13 @@
  * With the gate, a member without a quorum is unready. DNS hides an unready pod unless its Service
  * has `publishNotReadyAddresses: true`, so the members could then never form a quorum again.
  */
-import { UsageError } from '../../config/usage-error.ts';
-import { PROFILES } from '../../profiles/index.ts';
-import { formatNameList } from '../../util/pure/lists.ts';
-import { formatNamespaceFlag, quoteShellArgument } from '../../util/pure/shell.ts';
-import type { ServiceObject } from '../kubernetes/objects.ts';
-import { listDeclaredPorts } from '../kubernetes/pods.ts';
-import { readDeclaredPorts, readDeclaredVoters } from '../profiles/from-settings.ts';
+import { UsageError } from '../../common/input/usage-error.ts';
+import { formatNameList } from '../../common/util/pure/lists.ts';
+import { formatNamespaceFlag, quoteShellArgument } from '../../common/util/pure/shell.ts';
+import { PROFILES } from '../../systems/index.ts';
+import type { ServiceObject } from '../kubectl/objects.ts';
+import { listDeclaredPorts } from '../kubectl/pods.ts';
+import { readDeclaredPorts, readDeclaredVoters } from '../shared/from-settings.ts';
 import { listServerSettings } from './declared-config.ts';
 import type { Manifests } from './grouped-manifests.ts';
 import {

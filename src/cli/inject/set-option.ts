@@ -3,9 +3,9 @@ import {
   INJECT_OPTIONS,
   listCommandOptions,
   STATUS_QUERY_OPTIONS,
-} from '../../config/options.ts';
-import { listRepeatedValues, type RawSettings } from '../../config/sources.ts';
-import { formatTypoSuggestion, quote, UsageError } from '../../config/usage-error.ts';
+} from '../../agent/config/options.ts';
+import { listRepeatedValues, type RawSettings } from '../../agent/config/sources.ts';
+import { formatTypoSuggestion, quote, UsageError } from '../../common/input/usage-error.ts';
 
 /**
  * Reads each `--set NAME=VALUE`. If `inject` has an option of the same name, the value joins `flags`,

@@ -1,13 +1,13 @@
 /** Checks that the sidecar can start with its settings, and mounts the files that `--set` names. */
 
 import { posix } from 'node:path';
-import { listCommandOptions } from '../../config/options.ts';
-import { resolveServeCommandSettings } from '../../config/settings.ts';
-import { type RawSetting, readEnvironment } from '../../config/sources.ts';
-import { quote, UsageError } from '../../config/usage-error.ts';
-import { getBuiltInProfile } from '../../config/values.ts';
-import type { ContainerObject } from '../kubernetes/objects.ts';
-import { isWithin } from '../kubernetes/paths.ts';
+import { listCommandOptions } from '../../agent/config/options.ts';
+import { resolveServeCommandSettings } from '../../agent/config/settings.ts';
+import { type RawSetting, readEnvironment } from '../../agent/config/sources.ts';
+import { quote, UsageError } from '../../common/input/usage-error.ts';
+import { getBuiltInProfile } from '../../common/input/values.ts';
+import type { ContainerObject } from '../kubectl/objects.ts';
+import { isWithin } from '../kubectl/paths.ts';
 import type { Advice } from './messages.ts';
 import {
   buildVariables,

@@ -1,14 +1,14 @@
-import { type InjectRisk, toEnvVarName } from '../../config/options.ts';
-import type { LoginKey } from '../../model/login-key.ts';
-import type { StatusQueryTarget } from '../../model/settings.ts';
+import { type InjectRisk, toEnvVarName } from '../../agent/config/options.ts';
+import type { LoginKey } from '../../common/model/login-key.ts';
+import type { StatusQueryTarget } from '../../common/model/settings.ts';
 import {
   formatClientConfig,
   formatLoginFileName,
   POD_LOGIN_FOLDER,
   type PodLogin,
   type ServerAccess,
-} from '../kubernetes/pod-login.ts';
-import { CONTAINER_NAME } from '../kubernetes/pods.ts';
+} from '../kubectl/pod-login.ts';
+import { CONTAINER_NAME } from '../kubectl/pods.ts';
 import { type Resources, SIDECAR_RESOURCES } from './resources.ts';
 
 export type Json =

@@ -3,10 +3,10 @@
  * common shell idioms and are no shell parser. Scripts inside an image cannot be checked.
  */
 
-import { stripDomain } from '../../model/member-names.ts';
-import type { ContainerObject, Workload } from '../kubernetes/objects.ts';
-import { isQuorumProbeContainer, listConfigMapNames } from '../kubernetes/pods.ts';
-import { hasParallelPodManagement } from '../kubernetes/stateful-set.ts';
+import { stripDomain } from '../../common/model/member-names.ts';
+import type { ContainerObject, Workload } from '../kubectl/objects.ts';
+import { isQuorumProbeContainer, listConfigMapNames } from '../kubectl/pods.ts';
+import { hasParallelPodManagement } from '../kubectl/stateful-set.ts';
 import type { Manifests } from './grouped-manifests.ts';
 import { isSameNamespace, type StatefulSet } from './manifest.ts';
 

@@ -1,9 +1,6 @@
 /** Generates admission policies that add the sidecar to the pods of StatefulSets, which stay unchanged. */
-import { UsageError } from '../../config/usage-error.ts';
-import {
-  hasParallelPodManagement,
-  requiresManualPodReplacement,
-} from '../kubernetes/stateful-set.ts';
+import { UsageError } from '../../common/input/usage-error.ts';
+import { hasParallelPodManagement, requiresManualPodReplacement } from '../kubectl/stateful-set.ts';
 import {
   assertDistinctPolicyNames,
   formatAdmissionPolicy,

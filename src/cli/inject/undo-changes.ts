@@ -1,6 +1,6 @@
 import { isCollection, isMap, isPair, isSeq, type YAMLMap } from 'yaml';
 import * as z from 'zod';
-import { tryParseJson } from '../../util/pure/json-fields.ts';
+import { tryParseJson } from '../../common/util/pure/json-fields.ts';
 import {
   createUneditableManifestError,
   type ObjectInDocument,

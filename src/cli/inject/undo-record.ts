@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { UsageError } from '../../config/usage-error.ts';
-import { tryParseJson } from '../../util/pure/json-fields.ts';
+import { UsageError } from '../../common/input/usage-error.ts';
+import { tryParseJson } from '../../common/util/pure/json-fields.ts';
 import { formatObjectName, type NamedObject } from './manifest.ts';
 import type { FieldPath } from './sidecar.ts';
 import type { YamlPath } from './yaml/source.ts';

@@ -1,8 +1,8 @@
-import { UsageError } from '../../config/usage-error.ts';
-import { formatLoginKeys } from '../../model/login-key.ts';
-import { formatStatefulSetTarget } from '../../util/pure/shell.ts';
-import { isManagedByFlux } from '../kubernetes/field-manager.ts';
-import type { StatefulSetObject } from '../kubernetes/objects.ts';
+import { UsageError } from '../../common/input/usage-error.ts';
+import { formatLoginKeys } from '../../common/model/login-key.ts';
+import { formatStatefulSetTarget } from '../../common/util/pure/shell.ts';
+import { isManagedByFlux } from '../kubectl/field-manager.ts';
+import type { StatefulSetObject } from '../kubectl/objects.ts';
 import {
   formatStrategyPatchCommand,
   hasParallelPodManagement,
@@ -10,7 +10,7 @@ import {
   ROLLING_UPDATE,
   requiresManualPodReplacement,
   usesOnDeleteStrategy,
-} from '../kubernetes/stateful-set.ts';
+} from '../kubectl/stateful-set.ts';
 import type { LoginOptions } from './login.ts';
 import { formatObjectName, type StatefulSet } from './manifest.ts';
 import { type Advice, createNote } from './messages.ts';

@@ -3,7 +3,7 @@
  * ambient/authorization.go, and src/rbac.rs in ztunnel.
  */
 import * as z from 'zod';
-import { type Match, matchAll, matchAny, negate } from '../../util/pure/match.ts';
+import { type Match, matchAll, matchAny, negate } from '../../common/util/pure/match.ts';
 import { labelSelectorSchema, matchesLabelSelector } from './label-selector.ts';
 import {
   matchAddress,

@@ -1,5 +1,5 @@
 /** Finds the data that a container loses together with its pod. */
-import type { ServerConfigSetting } from '../profiles/from-settings.ts';
+import type { ServerConfigSetting } from '../shared/from-settings.ts';
 import type { ContainerObject, PodObject } from './objects.ts';
 import { isWithin } from './paths.ts';
 

@@ -1,5 +1,5 @@
-import { getStopRequirements } from '../../collectors/server/stop-requirements.ts';
-import { PROFILES } from '../../profiles/index.ts';
+import { getStopRequirements } from '../../agent/evidence/server/stop-requirements.ts';
+import { PROFILES } from '../../systems/index.ts';
 
 /** Returns ` --failover` for a printed `rollout` command if the rollout would otherwise wait at a primary. */
 export function formatFailoverFlag(profileName: string): string {

@@ -1,9 +1,9 @@
 import { type ChildProcess, type ChildProcessByStdio, execFile, spawn } from 'node:child_process';
 import type { Readable } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
-import { createBoundedBuffer } from '../../collectors/bounded.ts';
-import { limitConcurrency } from '../../util/concurrency.ts';
-import { sanitizeLine } from '../../util/terminal.ts';
+import { createBoundedBuffer } from '../../common/io/bounded.ts';
+import { limitConcurrency } from '../../common/util/concurrency.ts';
+import { sanitizeLine } from '../../common/util/terminal.ts';
 import { parseObjectList } from './objects.ts';
 
 /** The reason why a kubectl call failed. */

@@ -1,8 +1,8 @@
 /** Reads what a pod shows about a server's login, and traces those settings to the keys of Secrets. */
 import { posix } from 'node:path';
-import type { ServerConfigSetting } from '../profiles/from-settings.ts';
-import { LOGIN_SETTINGS, type LoginSettings } from '../profiles/login-settings.ts';
-import { type AccessRequirement, listAccessRequirements } from '../profiles/status-access.ts';
+import type { ServerConfigSetting } from '../shared/from-settings.ts';
+import { LOGIN_SETTINGS, type LoginSettings } from '../shared/login-settings.ts';
+import { type AccessRequirement, listAccessRequirements } from '../shared/status-access.ts';
 import {
   type KeyLister,
   type KeyReference,

@@ -1,5 +1,5 @@
 /** Reads from a pod how Istio redirects its traffic. */
-import { bypassesProxyOutbound } from '../../collectors/envoy/outbound-redirection.ts';
+import { bypassesProxyOutbound } from '../../agent/evidence/mesh/outbound-redirection.ts';
 import type { PodObject } from './objects.ts';
 import { listLongRunningContainers } from './pods.ts';
 

@@ -1,7 +1,7 @@
 /** Evaluates NetworkPolicies, both those in manifests and those of a running cluster. */
 
 import * as z from 'zod';
-import { type Match, matchAll, matchAny, negate } from '../../util/pure/match.ts';
+import { type Match, matchAll, matchAny, negate } from '../../common/util/pure/match.ts';
 import { labelSelectorSchema, matchesLabelSelector } from './label-selector.ts';
 import { metadataSchema, type PodObject } from './objects.ts';
 import { listDeclaredPorts, listLongRunningContainers } from './pods.ts';

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { tryParseJson } from '../../util/pure/json-fields.ts';
+import { tryParseJson } from '../../common/util/pure/json-fields.ts';
 import { labelSelectorSchema } from './label-selector.ts';
 
 /** Makes a field optional. A value of the wrong type is parsed as null. */

@@ -1,11 +1,11 @@
 /** Finds the login that a pod's server already has. The result names keys and contains no password. */
 
-import { formatLoginKeys, type LoginKey } from '../../model/login-key.ts';
-import { DEFAULT_USERS } from '../../profiles/default-users.ts';
-import { PROFILES } from '../../profiles/index.ts';
-import { isContainerRunningSystem } from '../profiles/containers.ts';
-import type { ServerConfigSetting } from '../profiles/from-settings.ts';
-import type { AccessRequirement } from '../profiles/status-access.ts';
+import { formatLoginKeys, type LoginKey } from '../../common/model/login-key.ts';
+import { DEFAULT_USERS } from '../../systems/default-users.ts';
+import { PROFILES } from '../../systems/index.ts';
+import { isContainerRunningSystem } from '../shared/containers.ts';
+import type { ServerConfigSetting } from '../shared/from-settings.ts';
+import type { AccessRequirement } from '../shared/status-access.ts';
 import { formatKeyReference, type KeyReference } from './key-references.ts';
 import {
   explainHiddenSettings,

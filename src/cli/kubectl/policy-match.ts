@@ -1,7 +1,7 @@
 /** What the evaluations of NetworkPolicies and AuthorizationPolicies share. */
 import ipaddr from 'ipaddr.js';
-import { isInRange } from '../../collectors/envoy/outbound-redirection.ts';
-import { type Match, matchAny } from '../../util/pure/match.ts';
+import { isInRange } from '../../agent/evidence/mesh/outbound-redirection.ts';
+import { type Match, matchAny } from '../../common/util/pure/match.ts';
 import type { PodObject } from './objects.ts';
 
 export interface PodConnection {

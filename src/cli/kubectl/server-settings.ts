@@ -1,5 +1,5 @@
-import { memoizeByObject } from '../../util/pure/collections.ts';
-import type { ServerConfigSetting } from '../profiles/from-settings.ts';
+import { memoizeByObject } from '../../common/util/pure/collections.ts';
+import type { ServerConfigSetting } from '../shared/from-settings.ts';
 import type { ConfigMapObject, ContainerObject } from './objects.ts';
 import { parseCommand } from './settings/command.ts';
 import { listComputedNames } from './settings/computed-settings.ts';

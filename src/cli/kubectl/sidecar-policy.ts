@@ -1,7 +1,7 @@
 /** Looks up the admission policy that `inject --policy` prints for a StatefulSet. */
 import * as z from 'zod';
-import { formatPolicyName } from '../../problems/policy-command.ts';
-import { sanitizeLine } from '../../util/terminal.ts';
+import { formatPolicyName } from '../../common/problems/policy-command.ts';
+import { sanitizeLine } from '../../common/util/terminal.ts';
 import { getObjects, type Kubectl } from './kubectl.ts';
 import type { StatefulSetObject } from './objects.ts';
 import { isQuorumProbeContainer, listLongRunningContainers } from './pods.ts';

@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { formatStatefulSetTarget, quoteShellArgument } from '../../util/pure/shell.ts';
-import { sanitizeLine } from '../../util/terminal.ts';
+import { formatStatefulSetTarget, quoteShellArgument } from '../../common/util/pure/shell.ts';
+import { sanitizeLine } from '../../common/util/terminal.ts';
 import { formatFieldManagerFlag } from './field-manager.ts';
 import type { PodObject, StatefulSetObject } from './objects.ts';
 

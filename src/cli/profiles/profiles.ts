@@ -1,9 +1,9 @@
 import { stringify } from 'yaml';
-import { isTestedAgainstRealServers, type Profile } from '../model/profile.ts';
-import { formatPorts } from '../profiles/index.ts';
-import { addBuiltInLogRules } from '../profiles/logs/index.ts';
-import { COLUMN_GAP, formatTable } from '../util/terminal.ts';
-import { wrapWithIndent } from '../util/text-layout.ts';
+import { isTestedAgainstRealServers, type Profile } from '../../common/model/profile.ts';
+import { COLUMN_GAP, formatTable } from '../../common/util/terminal.ts';
+import { wrapWithIndent } from '../../common/util/text-layout.ts';
+import { formatPorts } from '../../systems/index.ts';
+import { addBuiltInLogRules } from '../../systems/logs.ts';
 
 /**
  * The minimum width of the READY WHEN column. If the terminal leaves less room, the profiles are

@@ -1,10 +1,10 @@
 /** Finds the evidence about a pod that `rollout` cannot read until a person changes an option or a permission. */
 
-import { listDataServerPorts } from '../../collectors/server/stop-requirements.ts';
-import type { ParsedMemberData } from '../inspection/analyze/evaluate-member.ts';
-import { adviseOnGivenLogin } from '../inspection/collect/login-advice.ts';
-import { describeMissingProgram } from '../inspection/collect/read-pod.ts';
-import type { EnsembleInspectionResult } from '../inspection/inspect.ts';
+import { listDataServerPorts } from '../../agent/evidence/server/stop-requirements.ts';
+import type { ParsedMemberData } from '../diagnose/analyze/evaluate-member.ts';
+import { adviseOnGivenLogin } from '../diagnose/collect/login-advice.ts';
+import { describeMissingProgram } from '../diagnose/collect/read-pod.ts';
+import type { EnsembleInspectionResult } from '../diagnose/inspect.ts';
 import { findStatusGap } from './evidence.ts';
 import { formatRefusalRemedy } from './refusal-remedies.ts';
 

@@ -1,9 +1,9 @@
 /** Ends a wait for evidence that will never arrive, because a login, a permission or a program is missing. */
 
-import { isAboutData } from '../../model/stop-checks.ts';
-import type { RolloutRisk } from '../../problems/rollout-risks.ts';
-import { assessStop } from '../../quorum/stop/assess-stop.ts';
-import { joinWithAnd } from '../../util/pure/lists.ts';
+import { isAboutData } from '../../common/model/stop-checks.ts';
+import type { RolloutRisk } from '../../common/problems/rollout-risks.ts';
+import { joinWithAnd } from '../../common/util/pure/lists.ts';
+import { assessStop } from '../../hold/checks/assess-stop.ts';
 import type { Refusal } from './refusals.ts';
 import { isAccepted } from './risks.ts';
 import { isLeftOut, type RolloutPodSelection } from './selection.ts';

@@ -1,8 +1,8 @@
 /** Describes what admission can change in a pod without a change of the pod's revision. */
-import { joinWithAnd } from '../../util/pure/lists.ts';
-import { sanitizeLine } from '../../util/terminal.ts';
-import type { PodObject } from '../kubernetes/objects.ts';
-import { isQuorumProbeContainer, listLongRunningContainers } from '../kubernetes/pods.ts';
+import { joinWithAnd } from '../../common/util/pure/lists.ts';
+import { sanitizeLine } from '../../common/util/terminal.ts';
+import type { PodObject } from '../kubectl/objects.ts';
+import { isQuorumProbeContainer, listLongRunningContainers } from '../kubectl/pods.ts';
 
 export interface PodTraits {
   /** Null if the pod has no sidecar. `settings` is only for comparisons, and is never printed. */

@@ -1,12 +1,16 @@
-import type { RolloutSettings } from '../../cli/rollout/settings.ts';
-import { ROLLOUT_OPTIONS } from '../../config/options.ts';
-import { adviseOnExtraArgument, parseCommandLine, parseOptions } from '../../config/sources.ts';
-import { UsageError } from '../../config/usage-error.ts';
+import { ROLLOUT_OPTIONS } from '../../agent/config/options.ts';
+import {
+  adviseOnExtraArgument,
+  parseCommandLine,
+  parseOptions,
+} from '../../agent/config/sources.ts';
+import { UsageError } from '../../common/input/usage-error.ts';
 import {
   buildKubectlFlags,
   parseTarget,
   readDetectionOverrides,
-} from '../shared/cluster-arguments.ts';
+} from '../diagnose/cluster-arguments.ts';
+import type { RolloutSettings } from './settings.ts';
 
 /** Parses the arguments of `rollout`. Rejects with a UsageError if they are invalid. */
 export async function readRolloutArguments(args: readonly string[]): Promise<RolloutSettings> {

@@ -3,19 +3,19 @@
  * members' state, setting the restart annotation, and evicting a pod.
  */
 
-import { UsageError } from '../../config/usage-error.ts';
-import { fetchEnsembleKubernetesObjects } from '../inspection/collect/locate.ts';
-import type { DataCollectionDependencies } from '../inspection/collect/read-pod.ts';
-import { FIELD_MANAGER_FLAG } from '../kubernetes/field-manager.ts';
+import { UsageError } from '../../common/input/usage-error.ts';
+import type { HandoverObstacle, HandoverOutcome } from '../../systems/shared/failover.ts';
+import { fetchEnsembleKubernetesObjects } from '../diagnose/collect/locate.ts';
+import type { DataCollectionDependencies } from '../diagnose/collect/read-pod.ts';
+import { FIELD_MANAGER_FLAG } from '../kubectl/field-manager.ts';
 import {
   DEFAULT_KUBECTL_LIMITS,
   deleteWithoutPrompt,
   getObjects,
   type KubectlResult,
-} from '../kubernetes/kubectl.ts';
-import { parsePods } from '../kubernetes/objects.ts';
+} from '../kubectl/kubectl.ts';
+import { parsePods } from '../kubectl/objects.ts';
 import { findRedundancyToRestore } from './data-plan.ts';
-import type { HandoverObstacle, HandoverOutcome } from './handover/procedure.ts';
 import {
   checkHandovers,
   formatHandoverCommand,

@@ -1,4 +1,4 @@
-import { joinReasons } from '../../model/stop-checks.ts';
+import { joinReasons } from '../../common/model/stop-checks.ts';
 import type { RolloutClusterClient } from './cluster.ts';
 import { createRefusal } from './engine.ts';
 import { mergeChecks } from './merge-checks.ts';

@@ -1,11 +1,11 @@
 /** Finds out whether a running pod's data would be lost with that pod. */
-import type { Profile } from '../../model/profile.ts';
-import { sanitizeLine } from '../../util/terminal.ts';
-import { findDataContainer } from '../inspection/collect/pod-details.ts';
-import { describeEphemeralMounts, listWritableMounts } from '../kubernetes/ephemeral-data.ts';
-import type { ConfigMapObject, PodObject } from '../kubernetes/objects.ts';
-import { readServerSettings } from '../kubernetes/server-settings.ts';
-import { selectUsedConfigMaps } from '../kubernetes/used-config-maps.ts';
+import type { Profile } from '../../common/model/profile.ts';
+import { sanitizeLine } from '../../common/util/terminal.ts';
+import { findDataContainer } from '../diagnose/collect/pod-details.ts';
+import { describeEphemeralMounts, listWritableMounts } from '../kubectl/ephemeral-data.ts';
+import type { ConfigMapObject, PodObject } from '../kubectl/objects.ts';
+import { readServerSettings } from '../kubectl/server-settings.ts';
+import { selectUsedConfigMaps } from '../kubectl/used-config-maps.ts';
 
 interface StorageFacts {
   readonly profile: Profile;

@@ -1,9 +1,9 @@
 /** Plans around the data that replicates outside the quorum: its primaries and its copies. */
-import type { Redundancy } from '../../model/server-status.ts';
-import { blocksStop } from '../../model/stop-checks.ts';
-import { REDUNDANCY_LEVELS } from '../../model/vocabulary.ts';
-import { assessStop } from '../../quorum/stop/assess-stop.ts';
-import { REDUNDANCY_DESCRIPTIONS } from '../../quorum/stop/data-checks.ts';
+import type { Redundancy } from '../../common/model/server-status.ts';
+import { blocksStop } from '../../common/model/stop-checks.ts';
+import { REDUNDANCY_LEVELS } from '../../common/model/vocabulary.ts';
+import { assessStop } from '../../hold/checks/assess-stop.ts';
+import { REDUNDANCY_DESCRIPTIONS } from '../../hold/checks/data-checks.ts';
 import type { Refusal } from './refusals.ts';
 import { isAccepted, offerRisks } from './risks.ts';
 import { isLeftOut, type RolloutPodSelection } from './selection.ts';

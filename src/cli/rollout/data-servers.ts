@@ -1,13 +1,13 @@
 /** Reads what an inspection shows about the servers that replicate data outside the quorum. */
-import { getStopRequirements } from '../../collectors/server/stop-requirements.ts';
-import type { Profile } from '../../model/profile.ts';
-import type { Replication } from '../../model/server-status.ts';
-import { type DataPresence, detectClientData } from '../../quorum/stop/client-data.ts';
-import { isMemberDown, type ParsedMemberData } from '../inspection/analyze/evaluate-member.ts';
-import { findQuorumProbeSidecarPort } from '../inspection/collect/detect-profile.ts';
-import { findDataContainer } from '../inspection/collect/pod-details.ts';
-import type { EnsembleInspectionResult } from '../inspection/inspect.ts';
-import type { PodObject } from '../kubernetes/objects.ts';
+import { getStopRequirements } from '../../agent/evidence/server/stop-requirements.ts';
+import type { Profile } from '../../common/model/profile.ts';
+import type { Replication } from '../../common/model/server-status.ts';
+import { type DataPresence, detectClientData } from '../../hold/checks/client-data.ts';
+import { isMemberDown, type ParsedMemberData } from '../diagnose/analyze/evaluate-member.ts';
+import { findQuorumProbeSidecarPort } from '../diagnose/collect/detect-profile.ts';
+import { findDataContainer } from '../diagnose/collect/pod-details.ts';
+import type { EnsembleInspectionResult } from '../diagnose/inspect.ts';
+import type { PodObject } from '../kubectl/objects.ts';
 
 /** The pods share one template, so a data server in any of them means that each should have one. */
 export function detectDataInPods(

@@ -1,6 +1,6 @@
 /** The dependencies, options and errors that a rollout and `--may-stop` share. */
 
-import { formatDuration } from '../../util/pure/duration.ts';
+import { formatDuration } from '../../common/util/pure/duration.ts';
 import type { RolloutClusterClient } from './cluster.ts';
 import { formatRefusal, type Refusal } from './refusals.ts';
 import type { RolloutSettings } from './settings.ts';

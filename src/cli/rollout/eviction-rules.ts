@@ -1,6 +1,11 @@
 /** Lists the rules by which `rollout` acts on the checks of a stop. They are stricter than those of the hold. */
-import { blocksStop, isAboutData, joinReasons, type StopCheck } from '../../model/stop-checks.ts';
-import { describePartitions, describeUnconfirmedMembers } from '../../quorum/stop/vote-checks.ts';
+import {
+  blocksStop,
+  isAboutData,
+  joinReasons,
+  type StopCheck,
+} from '../../common/model/stop-checks.ts';
+import { describePartitions, describeUnconfirmedMembers } from '../../hold/checks/vote-checks.ts';
 import { describeLostRedundancy, planHandover } from './data-plan.ts';
 import { findUncheckedData } from './missing-evidence.ts';
 import {

@@ -1,18 +1,18 @@
 /** Converts an inspection of the pods to the evidence from which the stop facts are built. */
-import { getStopRequirements } from '../../collectors/server/stop-requirements.ts';
-import type { Report } from '../../model/report.ts';
-import { isReadable } from '../../model/server-status.ts';
-import { getTestedPort } from '../../model/test-connection.ts';
+import { getStopRequirements } from '../../agent/evidence/server/stop-requirements.ts';
+import type { Report } from '../../common/model/report.ts';
+import { isReadable } from '../../common/model/server-status.ts';
+import { getTestedPort } from '../../common/model/test-connection.ts';
+import { formatNameList } from '../../common/util/pure/lists.ts';
 import {
   awaitDigestChecksOf,
   type DataAgreement,
   type MemberEvidence,
   type StopEvidence,
-} from '../../quorum/stop/stop-facts.ts';
-import { formatNameList } from '../../util/pure/lists.ts';
-import { isMemberDown, type ParsedMemberData } from '../inspection/analyze/evaluate-member.ts';
-import type { CollectedPod } from '../inspection/collect/collection.ts';
-import type { EnsembleInspectionResult } from '../inspection/inspect.ts';
+} from '../../hold/checks/stop-facts.ts';
+import { isMemberDown, type ParsedMemberData } from '../diagnose/analyze/evaluate-member.ts';
+import type { CollectedPod } from '../diagnose/collect/collection.ts';
+import type { EnsembleInspectionResult } from '../diagnose/inspect.ts';
 import { arePrimariesElsewhere, readReplication } from './data-servers.ts';
 import { doesServerStateList, getPodUid, type RolloutMemory } from './memory.ts';
 

@@ -1,6 +1,6 @@
 /** Starts a rollout: it checks and prints the plan, and asks for confirmation. */
 
-import { UsageError } from '../../config/usage-error.ts';
+import { UsageError } from '../../common/input/usage-error.ts';
 import { consultSidecar } from './consult-sidecar.ts';
 import {
   createRefusal,

@@ -1,6 +1,6 @@
 /** Lists the failures that a state shows. Unlike the next step, the list is not limited to the first of them. */
-import { assessStop } from '../../quorum/stop/assess-stop.ts';
-import { describePartitions } from '../../quorum/stop/vote-checks.ts';
+import { assessStop } from '../../hold/checks/assess-stop.ts';
+import { describePartitions } from '../../hold/checks/vote-checks.ts';
 import { describeLostRedundancy } from './data-plan.ts';
 import { listRefusals } from './refusals.ts';
 import { omitRiskOffers } from './risks.ts';

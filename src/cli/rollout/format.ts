@@ -1,4 +1,4 @@
-import { getVoterState } from '../../quorum/ensemble/member-facts.ts';
+import { getVoterState } from '../../agent/quorum/ensemble/member-facts.ts';
 import { isHandoverRequired, planHandover } from './data-plan.ts';
 import { omitRiskOffers } from './risks.ts';
 import { listPodsToReplace, type RolloutPodSelection } from './selection.ts';

@@ -1,7 +1,7 @@
 /** Keeps an eviction from destroying the last copy of the data, if that data does not outlive its pod. */
-import { holdsShards } from '../../model/profile.ts';
-import { blocksStop } from '../../model/stop-checks.ts';
-import { assessStop } from '../../quorum/stop/assess-stop.ts';
+import { holdsShards } from '../../common/model/profile.ts';
+import { blocksStop } from '../../common/model/stop-checks.ts';
+import { assessStop } from '../../hold/checks/assess-stop.ts';
 import type { Refusal } from './refusals.ts';
 import { listNewerPods } from './revision-guard.ts';
 import { isAccepted } from './risks.ts';

@@ -1,5 +1,5 @@
 /** Answers `rollout --may-stop`: whether one pod may be evicted now, for example by a node drain. */
-import { joinStepsWithCommands } from '../../problems/steps.ts';
+import { joinStepsWithCommands } from '../../common/problems/steps.ts';
 import { consultSidecar } from './consult-sidecar.ts';
 import {
   POLL_INTERVAL_MS,

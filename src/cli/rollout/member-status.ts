@@ -1,9 +1,9 @@
 /** Adds what `rollout` needs to know about each member to the facts from the inspection. */
 
-import { isPeerPort } from '../../model/profile.ts';
-import { buildStopFacts, type StopFacts, type StopMember } from '../../quorum/stop/stop-facts.ts';
-import type { DiagnosedMember, EnsembleDiagnosis } from '../inspection/analyze/schema.ts';
-import type { EnsembleInspectionResult } from '../inspection/inspect.ts';
+import { isPeerPort } from '../../common/model/profile.ts';
+import { buildStopFacts, type StopFacts, type StopMember } from '../../hold/checks/stop-facts.ts';
+import type { DiagnosedMember, EnsembleDiagnosis } from '../diagnose/analyze/schema.ts';
+import type { EnsembleInspectionResult } from '../diagnose/inspect.ts';
 import { type AccessProblem, findAccessProblem } from './access-problems.ts';
 import { collectRolloutEvidence, findStatusGap } from './evidence.ts';
 import { getPodUid, type RolloutMemory } from './memory.ts';

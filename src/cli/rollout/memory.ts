@@ -1,14 +1,14 @@
 /** Keeps what earlier inspections have shown, because one inspection is only a snapshot. */
 
-import { isReadable, readDataReading } from '../../model/server-status.ts';
-import type { VoterList } from '../../quorum/ensemble/voter-list.ts';
-import type { DataPresence } from '../../quorum/stop/client-data.ts';
-import { SETTLE_MS } from '../../quorum/stop/stop-facts.ts';
+import type { VoterList } from '../../agent/quorum/ensemble/voter-list.ts';
+import { isReadable, readDataReading } from '../../common/model/server-status.ts';
+import type { DataPresence } from '../../hold/checks/client-data.ts';
+import { SETTLE_MS } from '../../hold/checks/stop-facts.ts';
 import {
   findServerContainerState,
   type ParsedMemberData,
-} from '../inspection/analyze/evaluate-member.ts';
-import type { EnsembleInspectionResult } from '../inspection/inspect.ts';
+} from '../diagnose/analyze/evaluate-member.ts';
+import type { EnsembleInspectionResult } from '../diagnose/inspect.ts';
 import { detectDataInPods } from './data-servers.ts';
 
 const MAX_COMPARISON_ATTEMPTS = 3;

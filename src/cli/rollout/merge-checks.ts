@@ -1,6 +1,11 @@
 /** Combines the checks that `rollout` has made itself with those of the pod's sidecar. */
 
-import { blocksStop, isAboutData, type StopCheck, toCheckResult } from '../../model/stop-checks.ts';
+import {
+  blocksStop,
+  isAboutData,
+  type StopCheck,
+  toCheckResult,
+} from '../../common/model/stop-checks.ts';
 import { isAccepted, type RiskAcceptance } from './risks.ts';
 import type { SidecarAnswer } from './sidecar-veto.ts';
 import type { RolloutPod } from './state.ts';

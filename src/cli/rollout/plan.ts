@@ -1,8 +1,9 @@
 /** Decides which pod to replace next. The decision depends only on the current state of the cluster. */
-import { blocksStop } from '../../model/stop-checks.ts';
-import { getVoterState } from '../../quorum/ensemble/member-facts.ts';
-import { mayHaveQuorum } from '../../quorum/ensemble/quorum-model.ts';
-import { assessStop } from '../../quorum/stop/assess-stop.ts';
+
+import { getVoterState } from '../../agent/quorum/ensemble/member-facts.ts';
+import { mayHaveQuorum } from '../../agent/quorum/ensemble/quorum-model.ts';
+import { blocksStop } from '../../common/model/stop-checks.ts';
+import { assessStop } from '../../hold/checks/assess-stop.ts';
 import { findAccessRefusal } from './access-refusal.ts';
 import { describeLostRedundancy, findDataRefusal, planHandover } from './data-plan.ts';
 import { applyRules, type Candidate, DATA_RULES, VOTER_RULES } from './eviction-rules.ts';

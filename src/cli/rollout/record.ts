@@ -1,9 +1,9 @@
 import * as z from 'zod';
-import { REDUNDANCY_LEVELS } from '../../model/vocabulary.ts';
-import { tryParseJson } from '../../util/pure/json-fields.ts';
-import { sanitizeLine } from '../../util/terminal.ts';
-import type { StatefulSetObject } from '../kubernetes/objects.ts';
-import { usesOnDeleteStrategy } from '../kubernetes/stateful-set.ts';
+import { REDUNDANCY_LEVELS } from '../../common/model/vocabulary.ts';
+import { tryParseJson } from '../../common/util/pure/json-fields.ts';
+import { sanitizeLine } from '../../common/util/terminal.ts';
+import type { StatefulSetObject } from '../kubectl/objects.ts';
+import { usesOnDeleteStrategy } from '../kubectl/stateful-set.ts';
 
 /** The annotation of the StatefulSet that holds the record while a rollout is unfinished. */
 export const RECORD_ANNOTATION = 'quorum-probe/rollout';

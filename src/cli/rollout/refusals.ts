@@ -1,10 +1,10 @@
 /** Finds the situations in which waiting cannot help, so that `rollout` stops at once. */
 
-import type { RolloutRisk } from '../../problems/rollout-risks.ts';
-import { joinStepsWithCommands } from '../../problems/steps.ts';
-import { joinWithAnd } from '../../util/pure/lists.ts';
-import { quoteShellArgument } from '../../util/pure/shell.ts';
-import type { DiagnosedProblem } from '../inspection/analyze/schema.ts';
+import type { RolloutRisk } from '../../common/problems/rollout-risks.ts';
+import { joinStepsWithCommands } from '../../common/problems/steps.ts';
+import { joinWithAnd } from '../../common/util/pure/lists.ts';
+import { quoteShellArgument } from '../../common/util/pure/shell.ts';
+import type { DiagnosedProblem } from '../diagnose/analyze/schema.ts';
 import { formatRefusalRemedy } from './refusal-remedies.ts';
 import { findCreationBlocker, lacksJoinEvidence } from './revision-guard.ts';
 import { isAccepted, offerRisks } from './risks.ts';

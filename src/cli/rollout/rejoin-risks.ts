@@ -3,19 +3,19 @@
  * rejoining. Those may refuse a stop. The others rest on a guess, and may only warn.
  */
 
-import type { RolloutRisk } from '../../problems/rollout-risks.ts';
-import { isWarningOrCritical } from '../inspection/analyze/ranking.ts';
-import type { DiagnosedProblem } from '../inspection/analyze/schema.ts';
-import { mentionsHeadlessService } from '../inspection/collect/member-hosts.ts';
-import type { EnsembleInspectionResult } from '../inspection/inspect.ts';
-import { isUnchangedSince } from '../kubernetes/last-change.ts';
-import { hasIstioProxy } from '../kubernetes/mesh-redirection.ts';
-import type { PodObject } from '../kubernetes/objects.ts';
-import { listConfigMapNames, summarizeContainer } from '../kubernetes/pods.ts';
-import { readServerSettings } from '../kubernetes/server-settings.ts';
-import { isPodOutdated } from '../kubernetes/stateful-set.ts';
-import { hasTrait } from '../problems/causes.ts';
-import { readDeclaredVoters } from '../profiles/from-settings.ts';
+import type { RolloutRisk } from '../../common/problems/rollout-risks.ts';
+import { isWarningOrCritical } from '../diagnose/analyze/ranking.ts';
+import type { DiagnosedProblem } from '../diagnose/analyze/schema.ts';
+import { mentionsHeadlessService } from '../diagnose/collect/member-hosts.ts';
+import type { EnsembleInspectionResult } from '../diagnose/inspect.ts';
+import { hasTrait } from '../diagnose/problems/causes.ts';
+import { isUnchangedSince } from '../kubectl/last-change.ts';
+import { hasIstioProxy } from '../kubectl/mesh-redirection.ts';
+import type { PodObject } from '../kubectl/objects.ts';
+import { listConfigMapNames, summarizeContainer } from '../kubectl/pods.ts';
+import { readServerSettings } from '../kubectl/server-settings.ts';
+import { isPodOutdated } from '../kubectl/stateful-set.ts';
+import { readDeclaredVoters } from '../shared/from-settings.ts';
 
 export interface RejoinRisk {
   readonly cause: DiagnosedProblem;

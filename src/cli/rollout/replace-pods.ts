@@ -1,7 +1,7 @@
 /** Carries out a confirmed plan: it repeats the inspection, and takes one step at a time. */
 
-import { UsageError } from '../../config/usage-error.ts';
-import { joinWithAnd } from '../../util/pure/lists.ts';
+import { UsageError } from '../../common/input/usage-error.ts';
+import { joinWithAnd } from '../../common/util/pure/lists.ts';
 import { type RolloutClusterClient, returnUsageErrorOrRethrow } from './cluster.ts';
 import { consultSidecar } from './consult-sidecar.ts';
 import {

@@ -1,6 +1,6 @@
 /** Decides whether `--restart` may continue an unfinished restart, and says what that leaves out. */
-import { joinWithAnd } from '../../util/pure/lists.ts';
-import { quoteShellArgument } from '../../util/pure/shell.ts';
+import { joinWithAnd } from '../../common/util/pure/lists.ts';
+import { quoteShellArgument } from '../../common/util/pure/shell.ts';
 import { hasSameSidecar, type PodTraits } from './admitted-traits.ts';
 import { isPodSelected, listPodsToReplace, type RolloutPodSelection } from './selection.ts';
 import type { RolloutPod, RolloutState } from './state.ts';

@@ -2,9 +2,10 @@
  * Keeps a revision that cannot join the quorum from reaching a second pod. A member that is out for a
  * moment would return by itself, but not after it has been replaced with such a revision.
  */
-import { holdsShards } from '../../model/profile.ts';
-import { mayHaveQuorum } from '../../quorum/ensemble/quorum-model.ts';
-import { isQuorum } from '../../quorum/ensemble/voter-list.ts';
+
+import { mayHaveQuorum } from '../../agent/quorum/ensemble/quorum-model.ts';
+import { isQuorum } from '../../agent/quorum/ensemble/voter-list.ts';
+import { holdsShards } from '../../common/model/profile.ts';
 import type { RolloutRecord } from './record.ts';
 import { isAccepted } from './risks.ts';
 import { isLeftOut, isPodSelected, type RolloutPodSelection } from './selection.ts';

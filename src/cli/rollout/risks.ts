@@ -1,5 +1,5 @@
 /** Interprets `--accept-risk`, and offers it in messages. */
-import type { RolloutRisk } from '../../problems/rollout-risks.ts';
+import type { RolloutRisk } from '../../common/problems/rollout-risks.ts';
 import type { RolloutSettings } from './settings.ts';
 
 export type RiskAcceptance = Pick<RolloutSettings, 'acceptedRisks'>;

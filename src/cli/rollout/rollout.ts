@@ -1,15 +1,15 @@
 import { createInterface } from 'node:readline';
-import { addPodLogin } from '../../cli/inspection/collect/fetch-login.ts';
-import { maskLogin } from '../../cli/inspection/collect/mask-login.ts';
-import { createDataCollectionDependencies } from '../../cli/inspection/inspect.ts';
-import { createRolloutClusterClient } from '../../cli/rollout/cluster.ts';
-import { type RolloutDependencies, RolloutStoppedError } from '../../cli/rollout/engine.ts';
-import { executeRollout } from '../../cli/rollout/execute.ts';
-import type { HandoverOutcome } from '../../cli/rollout/handover/procedure.ts';
-import { checkIfPodMayStop } from '../../cli/rollout/may-stop.ts';
-import { UsageError } from '../../config/usage-error.ts';
-import type { TerminalOutput } from '../../util/terminal.ts';
+import { UsageError } from '../../common/input/usage-error.ts';
+import type { TerminalOutput } from '../../common/util/terminal.ts';
+import type { HandoverOutcome } from '../../systems/shared/failover.ts';
+import { addPodLogin } from '../diagnose/collect/fetch-login.ts';
+import { maskLogin } from '../diagnose/collect/mask-login.ts';
+import { createDataCollectionDependencies } from '../diagnose/inspect.ts';
 import { readRolloutArguments } from './arguments.ts';
+import { createRolloutClusterClient } from './cluster.ts';
+import { type RolloutDependencies, RolloutStoppedError } from './engine.ts';
+import { executeRollout } from './execute.ts';
+import { checkIfPodMayStop } from './may-stop.ts';
 
 interface RolloutIo extends Pick<TerminalOutput, 'out' | 'error'> {
   /** Resolves when the process receives a stop signal. */

@@ -1,5 +1,5 @@
 /** Determines which pods a rollout replaces, and in which order. */
-import { quote, UsageError } from '../../config/usage-error.ts';
+import { quote, UsageError } from '../../common/input/usage-error.ts';
 import type { RolloutSettings } from './settings.ts';
 import type { RolloutPod, RolloutState } from './state.ts';
 

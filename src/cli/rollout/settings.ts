@@ -1,5 +1,5 @@
-import type { RolloutRisk } from '../../problems/rollout-risks.ts';
-import type { DetectionOverrides } from '../inspection/request.ts';
+import type { RolloutRisk } from '../../common/problems/rollout-risks.ts';
+import type { DetectionOverrides } from '../diagnose/request.ts';
 
 /** The parsed command line of `rollout`. */
 export interface RolloutSettings {

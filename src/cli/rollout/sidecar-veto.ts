@@ -4,18 +4,22 @@
  */
 
 import * as z from 'zod';
-import { sendHttpGetWithLimits } from '../../collectors/bounded-get.ts';
-import { CHECK_RESULTS, leaveCheckUnknown, type StopCheck } from '../../model/stop-checks.ts';
-import { ROLLOUT_RISKS } from '../../problems/rollout-risks.ts';
-import { tryParseJson } from '../../util/pure/json-fields.ts';
-import { sanitizeLine } from '../../util/terminal.ts';
-import { findQuorumProbeSidecar } from '../inspection/collect/detect-profile.ts';
-import { withPortForward } from '../inspection/collect/query-pod.ts';
-import { sendWithTlsFallback } from '../inspection/collect/query-sidecar.ts';
-import type { EnsembleInspectionResult } from '../inspection/inspect.ts';
-import { isForbiddenReason, type Kubectl } from '../kubernetes/kubectl.ts';
-import type { PodObject } from '../kubernetes/objects.ts';
-import { summarizeContainer } from '../kubernetes/pods.ts';
+import { sendHttpGetWithLimits } from '../../common/io/bounded-get.ts';
+import {
+  CHECK_RESULTS,
+  leaveCheckUnknown,
+  type StopCheck,
+} from '../../common/model/stop-checks.ts';
+import { ROLLOUT_RISKS } from '../../common/problems/rollout-risks.ts';
+import { tryParseJson } from '../../common/util/pure/json-fields.ts';
+import { sanitizeLine } from '../../common/util/terminal.ts';
+import { findQuorumProbeSidecar } from '../diagnose/collect/detect-profile.ts';
+import { withPortForward } from '../diagnose/collect/query-pod.ts';
+import { sendWithTlsFallback } from '../diagnose/collect/query-sidecar.ts';
+import type { EnsembleInspectionResult } from '../diagnose/inspect.ts';
+import { isForbiddenReason, type Kubectl } from '../kubectl/kubectl.ts';
+import type { PodObject } from '../kubectl/objects.ts';
+import { summarizeContainer } from '../kubectl/pods.ts';
 
 export interface SidecarAnswer {
   /** A later release may add checks, so their names are not limited. */

@@ -1,5 +1,5 @@
 /** Refuses to evict a leader whose successor the service mesh would keep from serving. */
-import { joinStepsWithCommands } from '../../problems/steps.ts';
+import { joinStepsWithCommands } from '../../common/problems/steps.ts';
 import type { Refusal } from './refusals.ts';
 import { isAccepted } from './risks.ts';
 import { listPodsToReplace, type RolloutPodSelection } from './selection.ts';

@@ -1,12 +1,12 @@
 /** Lists the sources of an inspection's evidence, so that `rollout` can tell when it has lost one. */
 
-import { isReadable } from '../../model/server-status.ts';
-import type { RolloutRisk } from '../../problems/rollout-risks.ts';
-import { groupBy } from '../../util/pure/collections.ts';
-import { joinWithAnd } from '../../util/pure/lists.ts';
-import type { CollectedEnsembleData, CollectedPod } from '../inspection/collect/collection.ts';
-import { removeServerStatus } from '../inspection/decode.ts';
-import type { EnsembleInspectionResult } from '../inspection/inspect.ts';
+import { isReadable } from '../../common/model/server-status.ts';
+import type { RolloutRisk } from '../../common/problems/rollout-risks.ts';
+import { groupBy } from '../../common/util/pure/collections.ts';
+import { joinWithAnd } from '../../common/util/pure/lists.ts';
+import type { CollectedEnsembleData, CollectedPod } from '../diagnose/collect/collection.ts';
+import { removeServerStatus } from '../diagnose/decode.ts';
+import type { EnsembleInspectionResult } from '../diagnose/inspect.ts';
 import { getPodUid } from './memory.ts';
 
 export interface Source {

@@ -3,9 +3,9 @@
  * dead one, so every step that rests on a lasting condition waits for this one timer.
  */
 
-import { mayHaveQuorum } from '../../quorum/ensemble/quorum-model.ts';
-import { MAX_ELECTION_MS } from '../../quorum/stop/stop-facts.ts';
-import { formatDuration } from '../../util/pure/duration.ts';
+import { mayHaveQuorum } from '../../agent/quorum/ensemble/quorum-model.ts';
+import { formatDuration } from '../../common/util/pure/duration.ts';
+import { MAX_ELECTION_MS } from '../../hold/checks/stop-facts.ts';
 import type { RolloutState } from './state.ts';
 import { actsOnPod, type RolloutStep } from './step.ts';
 

@@ -3,8 +3,8 @@
  * read has not withdrawn anything. To learn which failures a source showed, the last inspection that had
  * it is evaluated again without it. No check therefore needs to declare its sources.
  */
-import { blocksStop, type StopCheck } from '../../model/stop-checks.ts';
-import type { CollectedEnsembleData } from '../inspection/collect/collection.ts';
+import { blocksStop, type StopCheck } from '../../common/model/stop-checks.ts';
+import type { CollectedEnsembleData } from '../diagnose/collect/collection.ts';
 import type { SidecarAnswer } from './sidecar-veto.ts';
 import { formatSources, type Source } from './sources.ts';
 import type { Failure, StandingObjection } from './state.ts';

@@ -1,21 +1,21 @@
 /** Reads the state of a rollout's members, and remembers what the earlier inspections have shown. */
 
-import type { CheckResult } from '../../model/stop-checks.ts';
-import { createPolicyCheckMemory } from '../inspection/collect/closed-ports.ts';
-import { collectOrReportGap } from '../inspection/collect/gaps.ts';
-import { usesHostNames } from '../inspection/collect/member-hosts.ts';
-import { readPodEvents } from '../inspection/collect/pod-events.ts';
-import type { DataCollectionDependencies } from '../inspection/collect/read-pod.ts';
-import { checkClusterDns, describeOwnDnsSettings } from '../inspection/collect/resolver.ts';
+import type { CheckResult } from '../../common/model/stop-checks.ts';
+import { createPolicyCheckMemory } from '../diagnose/collect/closed-ports.ts';
+import { collectOrReportGap } from '../diagnose/collect/gaps.ts';
+import { usesHostNames } from '../diagnose/collect/member-hosts.ts';
+import { readPodEvents } from '../diagnose/collect/pod-events.ts';
+import type { DataCollectionDependencies } from '../diagnose/collect/read-pod.ts';
+import { checkClusterDns, describeOwnDnsSettings } from '../diagnose/collect/resolver.ts';
 import {
   analyzeCollectedData,
   type EnsembleInspectionResult,
   inspectEnsemble,
-} from '../inspection/inspect.ts';
-import { fetchTerminatingClaims } from '../kubernetes/claims.ts';
-import { getObjects } from '../kubernetes/kubectl.ts';
-import { parseDisruptionBudgets } from '../kubernetes/objects.ts';
-import { listMembersWithoutPod } from '../kubernetes/stateful-set.ts';
+} from '../diagnose/inspect.ts';
+import { fetchTerminatingClaims } from '../kubectl/claims.ts';
+import { getObjects } from '../kubectl/kubectl.ts';
+import { parseDisruptionBudgets } from '../kubectl/objects.ts';
+import { listMembersWithoutPod } from '../kubectl/stateful-set.ts';
 import { listFailures } from './failures.ts';
 import { EMPTY_ROLLOUT_MEMORY, needsAnotherComparison, rememberInspection } from './memory.ts';
 import { type RolloutRecord, readRestartUids } from './record.ts';

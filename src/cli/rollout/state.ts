@@ -3,33 +3,29 @@
  * command chooses the next pod to evict from the result.
  */
 
-import { UsageError } from '../../config/usage-error.ts';
-import type { CheckResult } from '../../model/stop-checks.ts';
-import { referToProcedure } from '../../problems/remedy.ts';
-import type { RolloutRisk } from '../../problems/rollout-risks.ts';
-import type { StopFacts } from '../../quorum/stop/stop-facts.ts';
-import { sanitizeLine } from '../../util/terminal.ts';
-import type { DiagnosedProblem } from '../inspection/analyze/schema.ts';
-import type { SummaryParts } from '../inspection/analyze/summary.ts';
-import type { EnsembleKubernetesObjects } from '../inspection/collect/locate.ts';
-import type { EnsembleInspectionResult } from '../inspection/inspect.ts';
+import { UsageError } from '../../common/input/usage-error.ts';
+import type { CheckResult } from '../../common/model/stop-checks.ts';
+import { referToProcedure } from '../../common/problems/remedy.ts';
+import type { RolloutRisk } from '../../common/problems/rollout-risks.ts';
+import { sanitizeLine } from '../../common/util/terminal.ts';
+import type { StopFacts } from '../../hold/checks/stop-facts.ts';
+import type { DiagnosedProblem } from '../diagnose/analyze/schema.ts';
+import type { SummaryParts } from '../diagnose/analyze/summary.ts';
+import type { EnsembleKubernetesObjects } from '../diagnose/collect/locate.ts';
+import type { EnsembleInspectionResult } from '../diagnose/inspect.ts';
 import {
   computeEvictionAllowance,
   findBudgetsOfPod,
   formatBudgetLimit,
-} from '../kubernetes/disruption-budget.ts';
-import { isManagedByFlux } from '../kubernetes/field-manager.ts';
-import type {
-  DisruptionBudgetObject,
-  PodObject,
-  StatefulSetObject,
-} from '../kubernetes/objects.ts';
+} from '../kubectl/disruption-budget.ts';
+import { isManagedByFlux } from '../kubectl/field-manager.ts';
+import type { DisruptionBudgetObject, PodObject, StatefulSetObject } from '../kubectl/objects.ts';
 import {
   type EnsemblePods,
   findOperatorResource,
   isPodOutdated,
   readOrdinal,
-} from '../kubernetes/stateful-set.ts';
+} from '../kubectl/stateful-set.ts';
 import { type PodTraits, readPodTraits } from './admitted-traits.ts';
 import { describeDataLoss } from './data-loss.ts';
 import { hasMesh } from './evidence.ts';

@@ -1,5 +1,5 @@
 /** The steps from which a rollout chooses. */
-import type { StopCheck } from '../../model/stop-checks.ts';
+import type { StopCheck } from '../../common/model/stop-checks.ts';
 import type { Refusal } from './refusals.ts';
 import type { RolloutPod } from './state.ts';
 

@@ -1,12 +1,12 @@
 /** Finds the servers that look stopped only because `rollout` watches the wrong ports. */
-import { isMeshProxyPort, MESH_DETECTION_PORTS } from '../../links/mesh.ts';
-import { listClientPorts, listPeerPorts } from '../../model/profile.ts';
-import { isQuorum } from '../../quorum/ensemble/voter-list.ts';
-import { findServerContainerState } from '../inspection/analyze/evaluate-member.ts';
-import { findServerContainer } from '../inspection/collect/pod-details.ts';
-import { listListeningPorts, listPodsOnUnknownPorts } from '../inspection/collect/ports-in-use.ts';
-import type { EnsembleInspectionResult } from '../inspection/inspect.ts';
-import { listDeclaredPorts, listLongRunningContainers } from '../kubernetes/pods.ts';
+import { isMeshProxyPort, MESH_DETECTION_PORTS } from '../../agent/connections/mesh.ts';
+import { isQuorum } from '../../agent/quorum/ensemble/voter-list.ts';
+import { listClientPorts, listPeerPorts } from '../../common/model/profile.ts';
+import { findServerContainerState } from '../diagnose/analyze/evaluate-member.ts';
+import { findServerContainer } from '../diagnose/collect/pod-details.ts';
+import { listListeningPorts, listPodsOnUnknownPorts } from '../diagnose/collect/ports-in-use.ts';
+import type { EnsembleInspectionResult } from '../diagnose/inspect.ts';
+import { listDeclaredPorts, listLongRunningContainers } from '../kubectl/pods.ts';
 import { listSidecarPorts } from './data-servers.ts';
 import { hasMesh } from './evidence.ts';
 

@@ -1,7 +1,7 @@
 /** Ensures that the StatefulSet controller replaces no pod while a rollout does. */
-import { UsageError } from '../../config/usage-error.ts';
-import { quoteShellArgument } from '../../util/pure/shell.ts';
-import { FIELD_MANAGER_FLAG } from '../kubernetes/field-manager.ts';
+import { UsageError } from '../../common/input/usage-error.ts';
+import { quoteShellArgument } from '../../common/util/pure/shell.ts';
+import { FIELD_MANAGER_FLAG } from '../kubectl/field-manager.ts';
 import type { RolloutSettings } from './settings.ts';
 import type { RolloutState } from './state.ts';
 

@@ -1,11 +1,11 @@
 /** The warnings that `rollout` prints. None of them affects which pod is evicted, or when. */
 
-import { type CheckOutcome, joinReasons } from '../../model/stop-checks.ts';
-import { joinStepsWithCommands } from '../../problems/steps.ts';
-import { formatDuration } from '../../util/pure/duration.ts';
-import { joinWithAnd } from '../../util/pure/lists.ts';
-import { isWarningOrCritical } from '../inspection/analyze/ranking.ts';
-import { joinSummary } from '../inspection/analyze/summary.ts';
+import { type CheckOutcome, joinReasons } from '../../common/model/stop-checks.ts';
+import { joinStepsWithCommands } from '../../common/problems/steps.ts';
+import { formatDuration } from '../../common/util/pure/duration.ts';
+import { joinWithAnd } from '../../common/util/pure/lists.ts';
+import { isWarningOrCritical } from '../diagnose/analyze/ranking.ts';
+import { joinSummary } from '../diagnose/analyze/summary.ts';
 import { lacksJoinEvidence } from './revision-guard.ts';
 import type { RolloutPod, RolloutState } from './state.ts';
 

@@ -1,42 +1,42 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { listOtherMembers } from '../../agent/current-members.ts';
-import { pollPeers } from '../../agent/peer-poller.ts';
-import { scanPodSockets } from '../../agent/socket-poller.ts';
-import type { HttpClientConfig } from '../../collectors/client-connection.ts';
-import { createClusterDnsLookup, createDnsPoller } from '../../collectors/dns.ts';
-import { queryMeshProxy } from '../../collectors/envoy/query-once.ts';
-import { watchNetworkInterfaces } from '../../collectors/interfaces.ts';
-import { createNodeLoadReader } from '../../collectors/node-load.ts';
-import type { LocalListeners } from '../../collectors/server/hosts.ts';
-import type { ScanCommandSettings, ScanInputSource } from '../../config/settings.ts';
-import { hasEnvoyAdmin, isServerStatusQueryEnabled } from '../../config/settings.ts';
-import {
-  NO_QUERY_RESULTS,
-  type PeerQueryResults,
-  type QueryableMember,
-  type QueryResults,
-} from '../../model/evidence.ts';
-import type { DnsAnswers } from '../../model/names.ts';
-import type { Observation } from '../../model/observation.ts';
-import { EMPTY_NON_SOCKET_HEALTH_INPUTS } from '../../model/observation.ts';
-import type { Profile } from '../../model/profile.ts';
-import { listServerHostNames, recordServerStatus } from '../../model/server-status.ts';
-import type { EvaluationSettings } from '../../model/settings.ts';
-import { isServerFaultUnconfirmed } from '../../quorum/local/server-faults.ts';
-import { buildClientFilter } from '../../quorum/members/client-filter.ts';
-import { listNeighborNames } from '../../quorum/members/neighbor-pod.ts';
-import { listNamesToResolve } from '../../quorum/members/resolve-members.ts';
-import { buildSocketPriorityFilter, STATE_BEFORE_FIRST_SCAN } from '../../quorum/state.ts';
-import { assessMemberHealth } from '../../report/assess.ts';
+import { addServerLogin } from '../../agent/config/server-login.ts';
+import type { ScanCommandSettings, ScanInputSource } from '../../agent/config/settings.ts';
+import { hasEnvoyAdmin, isServerStatusQueryEnabled } from '../../agent/config/settings.ts';
+import { createClusterDnsLookup, createDnsPoller } from '../../agent/evidence/dns.ts';
+import { watchNetworkInterfaces } from '../../agent/evidence/interfaces.ts';
+import { queryMeshProxy } from '../../agent/evidence/mesh/query-once.ts';
+import { createNodeLoadReader } from '../../agent/evidence/node-load.ts';
+import { listOtherMembers } from '../../agent/loop/current-members.ts';
+import { pollPeers } from '../../agent/loop/peers/peer-poller.ts';
+import { scanPodSockets } from '../../agent/loop/socket-poller.ts';
+import { isServerFaultUnconfirmed } from '../../agent/quorum/local/server-faults.ts';
+import { buildClientFilter } from '../../agent/quorum/members/client-filter.ts';
+import { listNeighborNames } from '../../agent/quorum/members/neighbor-pod.ts';
+import { listNamesToResolve } from '../../agent/quorum/members/resolve-members.ts';
+import { buildSocketPriorityFilter, STATE_BEFORE_FIRST_SCAN } from '../../agent/quorum/state.ts';
+import { assessMemberHealth } from '../../agent/report/assess.ts';
 import {
   assertSocketTableReadable,
   detectLinuxOrGvisor,
   PROC_NET_TCP_FILES,
   readKernelTcpCounters,
-} from '../../sockets/proc.ts';
-import { openSocketSource } from '../../sockets/source.ts';
-import { createCpuMeter } from '../../sockets/timing.ts';
-import { addServerLogin } from '../shared/server-login.ts';
+} from '../../agent/sockets/proc.ts';
+import { openSocketSource } from '../../agent/sockets/source.ts';
+import { createCpuMeter } from '../../agent/sockets/timing.ts';
+import type { HttpClientConfig } from '../../common/io/client-connection.ts';
+import {
+  NO_QUERY_RESULTS,
+  type PeerQueryResults,
+  type QueryableMember,
+  type QueryResults,
+} from '../../common/model/evidence.ts';
+import type { DnsAnswers } from '../../common/model/names.ts';
+import type { Observation } from '../../common/model/observation.ts';
+import { EMPTY_NON_SOCKET_HEALTH_INPUTS } from '../../common/model/observation.ts';
+import type { Profile } from '../../common/model/profile.ts';
+import { listServerHostNames, recordServerStatus } from '../../common/model/server-status.ts';
+import type { EvaluationSettings } from '../../common/model/settings.ts';
+import type { LocalListeners } from '../../systems/shared/status/hosts.ts';
 
 /** Timeout for resolving the members' DNS names. */
 const DNS_TIMEOUT_MS = 3_000;
@@ -121,8 +121,8 @@ async function queryServer(
 ): Promise<Pick<QueryResults, 'server' | 'srvr'>> {
   if (!isServerStatusQueryEnabled(command)) return { server: null, srvr: null };
   const { ask, serverClientConfig, serverStatusPort } = command;
-  const { buildLocalServerTarget } = await import('../../collectors/server/query.ts');
-  const { sampleServerStatus } = await import('../../collectors/server/sample.ts');
+  const { buildLocalServerTarget } = await import('../../agent/evidence/server/query.ts');
+  const { sampleServerStatus } = await import('../../agent/evidence/server/sample.ts');
   const client = serverClientConfig === null ? undefined : await loadClient(serverClientConfig);
   const login = addServerLogin(command, client);
   const target = buildLocalServerTarget(profile, serverStatusPort, login, local);
@@ -196,7 +196,7 @@ async function queryPeerSidecars(
   port: number,
   peerClientConfig: string | null,
 ): Promise<PeerQueryResults> {
-  const { queryPeers, PEER_REQUEST_LIMITS } = await import('../../collectors/peers.ts');
+  const { queryPeers, PEER_REQUEST_LIMITS } = await import('../../agent/evidence/peers/peers.ts');
   const client = peerClientConfig === null ? undefined : await loadClient(peerClientConfig);
   return await pollPeers(
     {
@@ -214,6 +214,6 @@ async function queryPeerSidecars(
 }
 
 async function loadClient(path: string): Promise<HttpClientConfig> {
-  const { loadClientConfig } = await import('../../collectors/peer-client.ts');
+  const { loadClientConfig } = await import('../../agent/evidence/peers/peer-client.ts');
   return await loadClientConfig(path);
 }

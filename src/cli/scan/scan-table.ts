@@ -1,8 +1,13 @@
-import { isCheckNotApplicable, type Report } from '../../model/report.ts';
-import { formatRole } from '../../model/vocabulary.ts';
-import { groupFindingsByCause, SYMPTOMS_HEADING } from '../../problems/finding-groups.ts';
-import { applyStyle, formatTable, type Style, type TerminalFormat } from '../../util/terminal.ts';
-import { wrapWithIndent } from '../../util/text-layout.ts';
+import { isCheckNotApplicable, type Report } from '../../common/model/report.ts';
+import { formatRole } from '../../common/model/vocabulary.ts';
+import { groupFindingsByCause, SYMPTOMS_HEADING } from '../../common/problems/finding-groups.ts';
+import {
+  applyStyle,
+  formatTable,
+  type Style,
+  type TerminalFormat,
+} from '../../common/util/terminal.ts';
+import { wrapWithIndent } from '../../common/util/text-layout.ts';
 import { formatFinding } from '../shared/format-finding.ts';
 
 /**

@@ -1,33 +1,33 @@
-import { listObservers } from '../../agent/current-members.ts';
-import type { ScannedHost } from '../../cli/listings/observe-listing.ts';
-import type { ProfileDetectionSettings, ScanCommandSettings } from '../../config/settings.ts';
-import { describeFileError, UsageError } from '../../config/usage-error.ts';
-import { getBuiltInProfile } from '../../config/values.ts';
-import { buildEnsembleStatusDocument } from '../../model/ensemble.ts';
-import type { Observation } from '../../model/observation.ts';
-import type { HostReport, Report } from '../../model/report.ts';
-import type { SystemRecognition } from '../../model/settings.ts';
+import { applyMembersFile } from '../../agent/config/apply-members-file.ts';
 import {
   detectSystemFromListeningPorts,
   KNOWN_SYSTEM_PORTS,
   type Listener,
   MAX_LISTENING_SOCKETS_FOR_DETECTION,
-} from '../../profiles/listening-ports.ts';
-import { buildEnsembleView } from '../../quorum/ensemble/view.ts';
-import { STATE_BEFORE_FIRST_SCAN } from '../../quorum/state.ts';
-import { assessMemberHealth } from '../../report/assess.ts';
+} from '../../agent/config/listening-ports.ts';
+import type { ProfileDetectionSettings, ScanCommandSettings } from '../../agent/config/settings.ts';
+import { listObservers } from '../../agent/loop/current-members.ts';
+import { describeMatch, recognizeSystem } from '../../agent/loop/recognize-system.ts';
+import { buildEnsembleView } from '../../agent/quorum/ensemble/view.ts';
+import { STATE_BEFORE_FIRST_SCAN } from '../../agent/quorum/state.ts';
+import { assessMemberHealth } from '../../agent/report/assess.ts';
 import {
   assertSocketTableReadable,
   PROC_NET_TCP_FILES,
   readProcSocketTables,
-} from '../../sockets/proc.ts';
-import { createCpuMeter } from '../../sockets/timing.ts';
-import { readInput } from '../../util/regular-file.ts';
-import type { TerminalFormat, TerminalOutput } from '../../util/terminal.ts';
-import { escapeControlCharacters } from '../../util/terminal.ts';
-import { applyMembersFile } from '../shared/apply-members-file.ts';
+} from '../../agent/sockets/proc.ts';
+import { createCpuMeter } from '../../agent/sockets/timing.ts';
+import { describeFileError, UsageError } from '../../common/input/usage-error.ts';
+import { getBuiltInProfile } from '../../common/input/values.ts';
+import { buildEnsembleStatusDocument } from '../../common/model/ensemble.ts';
+import type { Observation } from '../../common/model/observation.ts';
+import type { HostReport, Report } from '../../common/model/report.ts';
+import type { SystemRecognition } from '../../common/model/settings.ts';
+import { readInput } from '../../common/util/regular-file.ts';
+import type { TerminalFormat, TerminalOutput } from '../../common/util/terminal.ts';
+import { escapeControlCharacters } from '../../common/util/terminal.ts';
 import { chooseHeadlineLeaders, formatEnsembleTable } from '../shared/ensemble-table.ts';
-import { describeMatch, recognizeSystem } from '../shared/recognize-system.ts';
+import type { ScannedHost } from './listings/observe-listing.ts';
 import { scanProcFilesystem } from './scan-sources.ts';
 import { formatScanTable } from './scan-table.ts';
 
@@ -107,9 +107,7 @@ async function observeHosts(
       },
     ];
   }
-  const { scanSocketToolOutput: observeListing } = await import(
-    '../../cli/listings/observe-listing.ts'
-  );
+  const { scanSocketToolOutput: observeListing } = await import('./listings/observe-listing.ts');
   return observeListing(command, source.path, await read(source.path), findProfileNames);
 }
 
@@ -279,7 +277,7 @@ async function readListeners({
 }: Pick<ProfileDetectionSettings, 'source' | 'ports'>): Promise<ReadListeners> {
   if (source.kind === 'input') {
     const bytes = await readInput(source.path);
-    const { parseListeners } = await import('../../cli/listings/observe-listing.ts');
+    const { parseListeners } = await import('./listings/observe-listing.ts');
     return { hosts: parseListeners(source.path, bytes), bytes };
   }
   assertSocketTableReadable(source.root);

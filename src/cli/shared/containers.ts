@@ -1,5 +1,5 @@
-import { DETECTION_RULES } from './detection-rules.ts';
-import type { ContainerMatcher } from './detection-types.ts';
+import { DETECTION_RULES } from '../../systems/cli.ts';
+import type { ContainerMatcher } from '../../systems/shared/detection.ts';
 
 /**
  * Maps the container names of service mesh proxies to their admin ports. The port is null if

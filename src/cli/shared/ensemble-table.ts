@@ -1,3 +1,4 @@
+import { findLeaders } from '../../agent/quorum/ensemble/leaders.ts';
 import {
   type EnsembleMember,
   type EnsembleStatusDocument,
@@ -6,11 +7,10 @@ import {
   formatEnsembleHealthLine,
   getLinkStatus,
   type LinkStatus,
-} from '../../model/ensemble.ts';
-import { createNameShortener, type NameShortener } from '../../model/member-names.ts';
-import type { QuorumRule } from '../../model/profile.ts';
-import { formatRole } from '../../model/vocabulary.ts';
-import { findLeaders } from '../../quorum/ensemble/leaders.ts';
+} from '../../common/model/ensemble.ts';
+import { createNameShortener, type NameShortener } from '../../common/model/member-names.ts';
+import type { QuorumRule } from '../../common/model/profile.ts';
+import { formatRole } from '../../common/model/vocabulary.ts';
 import {
   alignColumns,
   applyStyle,
@@ -18,8 +18,8 @@ import {
   type Style,
   sanitizeLine,
   type TerminalFormat,
-} from '../../util/terminal.ts';
-import { wrapTextToWidth } from '../../util/text-layout.ts';
+} from '../../common/util/terminal.ts';
+import { wrapTextToWidth } from '../../common/util/text-layout.ts';
 
 /**
  * Formats the output of `scan --ensemble`: the overall health, a table of the members, and one

@@ -1,7 +1,7 @@
-import type { Finding } from '../../model/report.ts';
-import type { Step } from '../../problems/steps.ts';
-import { applyStyle, type Style, type TerminalFormat } from '../../util/terminal.ts';
-import { wrapTextToWidth, wrapWithIndent } from '../../util/text-layout.ts';
+import type { Finding } from '../../common/model/report.ts';
+import type { Step } from '../../common/problems/steps.ts';
+import { applyStyle, type Style, type TerminalFormat } from '../../common/util/terminal.ts';
+import { wrapTextToWidth, wrapWithIndent } from '../../common/util/text-layout.ts';
 
 const SEVERITY_STYLE: Readonly<Record<Finding['severity'], Style>> = {
   critical: 'red',

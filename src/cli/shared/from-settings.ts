@@ -1,10 +1,10 @@
-import { listConfigurablePorts, type Profile } from '../../model/profile.ts';
-import type { VoterWeight } from '../../model/vote-weights.ts';
-import type { PortOverride } from '../../profiles/index.ts';
-import { groupBy } from '../../util/pure/collections.ts';
+import { listConfigurablePorts, type Profile } from '../../common/model/profile.ts';
+import type { VoterWeight } from '../../common/model/vote-weights.ts';
+import { groupBy } from '../../common/util/pure/collections.ts';
+import { DETECTION_RULES } from '../../systems/cli.ts';
+import type { PortOverride } from '../../systems/index.ts';
+import type { DetectionRules } from '../../systems/shared/detection.ts';
 import { type ContainerSummary, matchesContainer } from './containers.ts';
-import { DETECTION_RULES } from './detection-rules.ts';
-import type { DetectionRules } from './detection-types.ts';
 
 /**
  * A server setting from an environment variable, an argument or a configuration file. The key is

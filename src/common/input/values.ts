@@ -1,5 +1,5 @@
+import { type PortOverride, PROFILES } from '../../systems/index.ts';
 import { listConfigurablePorts, type Profile } from '../model/profile.ts';
-import { type PortOverride, PROFILES } from '../profiles/index.ts';
 import { formatTypoSuggestion, quote, UsageError } from './usage-error.ts';
 
 /**

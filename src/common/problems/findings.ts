@@ -1,4 +1,4 @@
-/** Defines every finding. `cli/problems/causes.ts` defines the causes of `diagnose`, and the profiles define the log signatures. */
+/** Defines every finding. `cli/diagnose/problems/causes.ts` defines the causes of `diagnose`, and the profiles define the log signatures. */
 import type { AlertName } from './alert-names.ts';
 import type { ProblemDefinition, ProblemRole, ProblemTrait } from './problem.ts';
 import type { Severity } from './severity.ts';

@@ -1,6 +1,6 @@
 /**
  * Selects the steps of a remedy for the ensemble's state. The result keeps three rules, which
- * `test/problems/repair-rules.test.ts` checks for the whole catalogue:
+ * `test/common/problems/repair-rules.test.ts` checks for the whole catalogue:
  * 1. The steps that preserve data precede those that discard it.
  * 2. No step restarts a member that the repair keeps, and only one member starts without data.
  * 3. A restart of named pods follows each change that the server reads at startup.

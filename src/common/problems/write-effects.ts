@@ -1,6 +1,6 @@
 /**
  * States what a fault means for the clients' writes. `findings.ts` gives an effect to every finding, and
- * `SERVER_REFUSALS` to every refusal of a server. `report/blocked-writes.ts` applies them.
+ * `SERVER_REFUSALS` to every refusal of a server. `agent/report/blocked-writes.ts` applies them.
  */
 import type { OutageReason } from './outage-reasons.ts';
 

@@ -3,7 +3,7 @@
  * list has, and missing evidence only ever makes one of them unknown. The preStop hook and `rollout`
  * both use this list, and differ only in what they do if a check has not passed.
  */
-import { doFollowersFetch, holdsShards, needsMajority } from '../../model/profile.ts';
+import { doFollowersFetch, holdsShards, needsMajority } from '../../common/model/profile.ts';
 import {
   type CheckOutcome,
   failCheck,
@@ -14,7 +14,7 @@ import {
   passCheck,
   type StopCheck,
   type StopCheckName,
-} from '../../model/stop-checks.ts';
+} from '../../common/model/stop-checks.ts';
 import { checkDataCopy, checkHandover, checkServerStatus } from './data-checks.ts';
 import { checkMesh } from './mesh-check.ts';
 import type { StopFacts, StopMember } from './stop-facts.ts';

@@ -1,8 +1,8 @@
 /** Decides whether a pod holds the clients' data, in a system whose pods may also run only a voter. */
-import { isMeshProxyPort } from '../../links/mesh.ts';
-import { listOptionalDataPorts, type Profile } from '../../model/profile.ts';
-import type { Failover } from '../../model/server-status.ts';
-import type { StopRequirements } from '../../model/stop-checks.ts';
+import { isMeshProxyPort } from '../../agent/connections/mesh.ts';
+import { listOptionalDataPorts, type Profile } from '../../common/model/profile.ts';
+import type { Failover } from '../../common/model/server-status.ts';
+import type { StopRequirements } from '../../common/model/stop-checks.ts';
 
 export type DataPresence = 'present' | 'absent' | 'unknown';
 

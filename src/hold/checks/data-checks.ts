@@ -1,5 +1,5 @@
 /** The checks of a stop for what the votes do not show: the data that replicates outside the quorum. */
-import type { Redundancy, Replication } from '../../model/server-status.ts';
+import type { Redundancy, Replication } from '../../common/model/server-status.ts';
 import {
   type CheckOutcome,
   failCheck,
@@ -7,7 +7,7 @@ import {
   NOT_NEEDED,
   type OptionalOutcome,
   passCheck,
-} from '../../model/stop-checks.ts';
+} from '../../common/model/stop-checks.ts';
 import type { StopMember } from './stop-facts.ts';
 import { formatMemberNames, type Stop } from './vote-checks.ts';
 

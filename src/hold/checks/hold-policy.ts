@@ -2,8 +2,11 @@
  * Decides what the preStop hook does with the checks of a stop. A hook can only delay a stop, so it
  * also lets the server go if waiting cannot help the quorum.
  */
-import { compareNames } from '../../model/member-names.ts';
-import { holdsShards, needsMajority } from '../../model/profile.ts';
+
+import { type EnsembleFacts, mayHaveQuorum } from '../../agent/quorum/ensemble/quorum-model.ts';
+import { computeMajorityThreshold } from '../../agent/quorum/members/resolve-members.ts';
+import { compareNames } from '../../common/model/member-names.ts';
+import { holdsShards, needsMajority } from '../../common/model/profile.ts';
 import {
   blocksStop,
   isAboutData,
@@ -11,10 +14,8 @@ import {
   joinReasons,
   leaveCheckUnknown,
   type StopCheck,
-} from '../../model/stop-checks.ts';
-import type { MemberRole, StopRelease } from '../../model/vocabulary.ts';
-import { type EnsembleFacts, mayHaveQuorum } from '../ensemble/quorum-model.ts';
-import { computeMajorityThreshold } from '../members/resolve-members.ts';
+} from '../../common/model/stop-checks.ts';
+import type { MemberRole, StopRelease } from '../../common/model/vocabulary.ts';
 import { assessStop } from './assess-stop.ts';
 import {
   buildStopFacts,

@@ -2,8 +2,8 @@
  * Checks that new connections between the members cross the service mesh. The open connections do not
  * show that, because a proxy applies most configuration changes only to new ones.
  */
-import type { EnvoyPortConfig, EnvoyResponse } from '../../model/evidence.ts';
-import { listPeerPorts, type Profile } from '../../model/profile.ts';
+import type { EnvoyPortConfig, EnvoyResponse } from '../../common/model/evidence.ts';
+import { listPeerPorts, type Profile } from '../../common/model/profile.ts';
 import {
   blocksStop,
   type CheckOutcome,
@@ -12,10 +12,10 @@ import {
   NOT_NEEDED,
   type OptionalOutcome,
   passCheck,
-} from '../../model/stop-checks.ts';
-import { getTestedPort } from '../../model/test-connection.ts';
-import { AMBIENT_TUNNEL_PORT } from '../../problems/mesh-advice.ts';
-import { formatNameList } from '../../util/pure/lists.ts';
+} from '../../common/model/stop-checks.ts';
+import { getTestedPort } from '../../common/model/test-connection.ts';
+import { AMBIENT_TUNNEL_PORT } from '../../common/problems/mesh-advice.ts';
+import { formatNameList } from '../../common/util/pure/lists.ts';
 import type { StopMember } from './stop-facts.ts';
 import { formatMemberNames, listWorking, type Stop } from './vote-checks.ts';
 

@@ -3,13 +3,17 @@
  * member, but a stop needs positive evidence, so every fact here starts as unknown.
  */
 
-import type { MemberReport } from '../../model/evidence.ts';
-import type { ServerStatus } from '../../model/server-status.ts';
-import type { CheckOutcome, CheckResult, StopRequirements } from '../../model/stop-checks.ts';
-import type { VoteEvidence } from '../../model/vocabulary.ts';
-import type { MemberFacts } from '../ensemble/member-facts.ts';
-import type { EnsembleFacts } from '../ensemble/quorum-model.ts';
-import type { VoterList } from '../ensemble/voter-list.ts';
+import type { MemberFacts } from '../../agent/quorum/ensemble/member-facts.ts';
+import type { EnsembleFacts } from '../../agent/quorum/ensemble/quorum-model.ts';
+import type { VoterList } from '../../agent/quorum/ensemble/voter-list.ts';
+import type { MemberReport } from '../../common/model/evidence.ts';
+import type { ServerStatus } from '../../common/model/server-status.ts';
+import type {
+  CheckOutcome,
+  CheckResult,
+  StopRequirements,
+} from '../../common/model/stop-checks.ts';
+import type { VoteEvidence } from '../../common/model/vocabulary.ts';
 import type { DataPresence } from './client-data.ts';
 
 /**

@@ -1,7 +1,20 @@
 /** The checks of a stop that count the remaining members. */
 
-import { createNameShortener } from '../../model/member-names.ts';
-import { holdsShards, needsMajority } from '../../model/profile.ts';
+import {
+  listApplicableVoterLists,
+  listOwnVoterLists,
+  selectConnectedVoters,
+} from '../../agent/quorum/ensemble/quorum-model.ts';
+import { findSplitBrainRisk } from '../../agent/quorum/ensemble/split-brain.ts';
+import {
+  countVotes,
+  getMajority,
+  isQuorum,
+  type VoterList,
+  type Votes,
+} from '../../agent/quorum/ensemble/voter-list.ts';
+import { createNameShortener } from '../../common/model/member-names.ts';
+import { holdsShards, needsMajority } from '../../common/model/profile.ts';
 import {
   type CheckOutcome,
   failCheck,
@@ -9,21 +22,8 @@ import {
   NOT_NEEDED,
   type OptionalOutcome,
   passCheck,
-} from '../../model/stop-checks.ts';
-import { formatNameList } from '../../util/pure/lists.ts';
-import {
-  listApplicableVoterLists,
-  listOwnVoterLists,
-  selectConnectedVoters,
-} from '../ensemble/quorum-model.ts';
-import { findSplitBrainRisk } from '../ensemble/split-brain.ts';
-import {
-  countVotes,
-  getMajority,
-  isQuorum,
-  type VoterList,
-  type Votes,
-} from '../ensemble/voter-list.ts';
+} from '../../common/model/stop-checks.ts';
+import { formatNameList } from '../../common/util/pure/lists.ts';
 import type { StopFacts, StopMember } from './stop-facts.ts';
 
 /** A stop under assessment. */

@@ -1,7 +1,7 @@
-import type { LogSignature } from '../../model/log-schema.ts';
-import type { Profile } from '../../model/profile.ts';
-import { readSignatureSteps } from '../../report/text-remedies.ts';
-import { groupBy } from '../../util/pure/collections.ts';
+import { readSignatureSteps } from '../../agent/report/text-remedies.ts';
+import type { LogSignature } from '../../common/model/log-schema.ts';
+import type { Profile } from '../../common/model/profile.ts';
+import { groupBy } from '../../common/util/pure/collections.ts';
 import { createSection, type RunbookSection } from './sections.ts';
 import { renderRemedyMarkdown } from './steps-markdown.ts';
 

@@ -1,4 +1,4 @@
-import type { Profile } from '../../model/profile.ts';
+import type { Profile } from '../../common/model/profile.ts';
 import { createLogEntries } from './log-entries.ts';
 import { createSection, getSectionBody, type RunbookSection, readChapters } from './sections.ts';
 

@@ -1,11 +1,11 @@
 import { posix } from 'node:path';
 import { Marked, Renderer } from 'marked';
-import { getFirstDnsLabel } from '../../model/member-names.ts';
-import type { Report } from '../../model/report.ts';
-import { COPY_BUTTON } from '../page/components.ts';
-import { renderDocument } from '../page/document.ts';
-import { createUnescapedMarkup, EMPTY_MARKUP, type Markup, markup } from '../page/markup.ts';
-import { inferPodNamespace, parsePodName } from '../page/pod-commands.ts';
+import { getFirstDnsLabel } from '../../common/model/member-names.ts';
+import type { Report } from '../../common/model/report.ts';
+import { COPY_BUTTON } from '../components.ts';
+import { renderDocument } from '../document.ts';
+import { createUnescapedMarkup, EMPTY_MARKUP, type Markup, markup } from '../markup.ts';
+import { inferPodNamespace, parsePodName } from '../pod-commands.ts';
 import { SETUP_ANCHOR } from './lookup.ts';
 import { isManualPageName, type RunbookSection, toAnchor } from './sections.ts';
 

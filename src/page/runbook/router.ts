@@ -1,7 +1,7 @@
 import { type Request, type Response, Router } from 'express';
-import type { Profile } from '../../model/profile.ts';
-import type { Report } from '../../model/report.ts';
-import { sendHtml } from '../page/send-html.ts';
+import type { Profile } from '../../common/model/profile.ts';
+import type { Report } from '../../common/model/report.ts';
+import { sendHtml } from '../send-html.ts';
 import { createIndex, loadRunbook, type Runbook, SETUP_ANCHOR } from './lookup.ts';
 import { createSection, type RunbookSection, readManualPage } from './sections.ts';
 

@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises';
-import { PACKAGE_ROOT } from '../../util/package-root.ts';
+import { PACKAGE_ROOT } from '../../common/package-root.ts';
 
 const RUNBOOK_FILE = new URL('deploy/RUNBOOK.md', PACKAGE_ROOT);
 

@@ -1,6 +1,6 @@
-import { createGeneralState } from '../../problems/repair-state.ts';
-import { selectSteps } from '../../problems/select-steps.ts';
-import type { Steps } from '../../problems/steps.ts';
+import { createGeneralState } from '../../common/problems/repair-state.ts';
+import { selectSteps } from '../../common/problems/select-steps.ts';
+import type { Steps } from '../../common/problems/steps.ts';
 
 /**
  * Renders a remedy for any state of the ensemble: one step as a line, and several as a numbered list with each

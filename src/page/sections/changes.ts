@@ -1,10 +1,10 @@
-import type { NameShortener } from '../../../model/member-names.ts';
+import type { NameShortener } from '../../common/model/member-names.ts';
 import {
   formatTransitionValue,
   isNotableTransition,
   type Transition,
-} from '../../../model/transition.ts';
-import { formatDuration } from '../../../util/pure/duration.ts';
+} from '../../common/model/transition.ts';
+import { formatDuration } from '../../common/util/pure/duration.ts';
 import { createMemberNameFormatter } from '../displayed-members.ts';
 import { type EnsembleChange, MAX_CHANGES } from '../ensemble-history.ts';
 import { EMPTY_MARKUP, type Markup, markup } from '../markup.ts';

@@ -2,7 +2,7 @@ import {
   type Check,
   isCheckNotApplicable,
   NOT_APPLICABLE_REASON_PREFIX,
-} from '../../../model/report.ts';
+} from '../../common/model/report.ts';
 import { renderStatusLabel } from '../components.ts';
 import { addPeerNames } from '../displayed-members.ts';
 import { renderIcon } from '../icons.ts';

@@ -1,5 +1,5 @@
-import type { PeerReport } from '../../../model/report.ts';
-import { groupBy } from '../../../util/pure/collections.ts';
+import type { PeerReport } from '../../common/model/report.ts';
+import { groupBy } from '../../common/util/pure/collections.ts';
 import {
   type ConnectionFault,
   classifyFaultyConnection,

@@ -1,6 +1,6 @@
-import type { NameShortener } from '../../../model/member-names.ts';
-import { formatRole } from '../../../model/vocabulary.ts';
-import { formatDuration } from '../../../util/pure/duration.ts';
+import type { NameShortener } from '../../common/model/member-names.ts';
+import { formatRole } from '../../common/model/vocabulary.ts';
+import { formatDuration } from '../../common/util/pure/duration.ts';
 import { renderOmittedItemsNote } from '../components.ts';
 import { isConnectionFault } from '../displayed-connections.ts';
 import { createMemberNameFormatter } from '../displayed-members.ts';

@@ -1,7 +1,7 @@
-import type { Finding } from '../../../model/report.ts';
-import { groupFindingsByCause, SYMPTOMS_HEADING } from '../../../problems/finding-groups.ts';
-import { hasFindingTrait } from '../../../problems/findings.ts';
-import { canReadSockets } from '../../health.ts';
+import { canReadSockets } from '../../agent/http/health.ts';
+import type { Finding } from '../../common/model/report.ts';
+import { groupFindingsByCause, SYMPTOMS_HEADING } from '../../common/problems/finding-groups.ts';
+import { hasFindingTrait } from '../../common/problems/findings.ts';
 import { renderOmittedItemsNote, renderTextWithInlineCode } from '../components.ts';
 import { addPeerNames, listDisplayedMembers } from '../displayed-members.ts';
 import { renderIcon } from '../icons.ts';

@@ -1,4 +1,4 @@
-import { type EnsembleTopology, getCombinedLinkStatus } from '../../../model/ensemble.ts';
+import { type EnsembleTopology, getCombinedLinkStatus } from '../../common/model/ensemble.ts';
 import { renderOmittedItemsNote } from '../components.ts';
 import { buildDisplayedTopology } from '../displayed-connections.ts';
 import { type DisplayedMember, listDisplayedMembers } from '../displayed-members.ts';

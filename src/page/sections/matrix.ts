@@ -3,8 +3,8 @@ import {
   getLinkStatus,
   type LinkStatus,
   type MemberPairConnection,
-} from '../../../model/ensemble.ts';
-import type { NameShortener } from '../../../model/member-names.ts';
+} from '../../common/model/ensemble.ts';
+import type { NameShortener } from '../../common/model/member-names.ts';
 import { renderOmittedItemsNote, renderStatusLabel, renderTable } from '../components.ts';
 import { buildDisplayedTopology, getDisplayedPairStatus } from '../displayed-connections.ts';
 import { createMemberNameFormatter, listDisplayedMembers } from '../displayed-members.ts';

@@ -1,5 +1,5 @@
-import type { PortReport, Report } from '../../../model/report.ts';
-import { canReadSockets } from '../../health.ts';
+import { canReadSockets } from '../../agent/http/health.ts';
+import type { PortReport, Report } from '../../common/model/report.ts';
 import { renderStatusLabel, renderTable } from '../components.ts';
 import { countStalledConnections, listDisplayedConnections } from '../displayed-connections.ts';
 import { EMPTY_MARKUP, type Markup, type MarkupValue, markup } from '../markup.ts';

@@ -1,4 +1,4 @@
-import type { Report } from '../../../model/report.ts';
+import type { Report } from '../../common/model/report.ts';
 import { EMPTY_MARKUP, type Markup, markup } from '../markup.ts';
 import { formatCount } from '../text.ts';
 import type { PageState } from '../view.ts';

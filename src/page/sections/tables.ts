@@ -1,4 +1,4 @@
-import { formatDuration } from '../../../util/pure/duration.ts';
+import { formatDuration } from '../../common/util/pure/duration.ts';
 import { renderOmittedItemsNote, renderStatusLabel, renderTable } from '../components.ts';
 import { listDisplayedConnections } from '../displayed-connections.ts';
 import { createMemberNameFormatter } from '../displayed-members.ts';

@@ -1,5 +1,5 @@
-import { compareNames } from '../../../model/member-names.ts';
-import { formatDuration } from '../../../util/pure/duration.ts';
+import { compareNames } from '../../common/model/member-names.ts';
+import { formatDuration } from '../../common/util/pure/duration.ts';
 import { createMemberNameFormatter } from '../displayed-members.ts';
 import { EMPTY_MARKUP, type Markup, markup } from '../markup.ts';
 import {

@@ -1,7 +1,7 @@
-import { formatEnsembleHealthLine } from '../../../model/ensemble.ts';
-import { OUTAGE_REASON_DESCRIPTIONS } from '../../../problems/outage-reasons.ts';
-import { formatDuration } from '../../../util/pure/duration.ts';
-import { formatNameList } from '../../../util/pure/lists.ts';
+import { formatEnsembleHealthLine } from '../../common/model/ensemble.ts';
+import { OUTAGE_REASON_DESCRIPTIONS } from '../../common/problems/outage-reasons.ts';
+import { formatDuration } from '../../common/util/pure/duration.ts';
+import { formatNameList } from '../../common/util/pure/lists.ts';
 import { renderTextWithInlineCode } from '../components.ts';
 import { addPeerNames, createMemberNameFormatter } from '../displayed-members.ts';
 import { LEADER_ICON, renderIcon } from '../icons.ts';

@@ -1,7 +1,6 @@
-import type { LogRules } from '../../model/log-schema.ts';
-import { REPLACE_PODS } from '../../problems/restart-steps.ts';
-import { createStep, VOLUME_REPAIR_HINT } from '../../problems/steps.ts';
-import { GUIDES } from '../recovery-guides.ts';
+import type { LogRules } from '../../common/model/log-schema.ts';
+import { REPLACE_PODS } from '../../common/problems/restart-steps.ts';
+import { createStep, VOLUME_REPAIR_HINT } from '../../common/problems/steps.ts';
 import {
   createJvmOptionSignature,
   DATA_DIR_NOT_WRITABLE,
@@ -9,8 +8,9 @@ import {
   defineSteps,
   JVM_RESOURCE_SIGNATURES,
   LONG_PAUSES,
-} from './common.ts';
-import { ZTUNNEL_SIGNATURES } from './ztunnel.ts';
+} from '../shared/logs/common.ts';
+import { ZTUNNEL_SIGNATURES } from '../shared/logs/ztunnel.ts';
+import { GUIDES } from '../shared/recovery-guides.ts';
 
 const STARTED = /Configuration location:/.source;
 

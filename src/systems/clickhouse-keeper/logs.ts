@@ -1,5 +1,5 @@
-import type { LogRules } from '../../model/log-schema.ts';
-import { OUTAGE } from './common.ts';
+import type { LogRules } from '../../common/model/log-schema.ts';
+import { OUTAGE } from '../shared/logs/common.ts';
 
 /**
  * NuRaft logs the first line when it wins an election. Each new leader appends the configuration to

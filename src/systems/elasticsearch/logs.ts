@@ -1,6 +1,5 @@
-import type { LogRules } from '../../model/log-schema.ts';
-import { createStep } from '../../problems/steps.ts';
-import { GUIDES } from '../recovery-guides.ts';
+import type { LogRules } from '../../common/model/log-schema.ts';
+import { createStep } from '../../common/problems/steps.ts';
 import {
   createJvmOptionSignature,
   DATA_DIR_NOT_WRITABLE,
@@ -10,8 +9,9 @@ import {
   JVM_RESOURCE_SIGNATURES,
   LONG_PAUSES,
   OUTAGE,
-} from './common.ts';
-import { ZTUNNEL_SIGNATURES } from './ztunnel.ts';
+} from '../shared/logs/common.ts';
+import { ZTUNNEL_SIGNATURES } from '../shared/logs/ztunnel.ts';
+import { GUIDES } from '../shared/recovery-guides.ts';
 
 /** The words with which ClusterFormationFailureHelper says that no node is missing. */
 const QUORUM_DISCOVERED = /which is a quorum|have discovered possible quorum/.source;

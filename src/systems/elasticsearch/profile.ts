@@ -1,7 +1,7 @@
-import type { HttpStatusQuery, Profile } from '../model/profile.ts';
-import { formatOutageRemedies } from './outage-remedies.ts';
-import { GUIDES } from './recovery-guides.ts';
-import { DEFAULT_TROUBLESHOOTING_HINTS, definePort } from './system.ts';
+import type { HttpStatusQuery, Profile } from '../../common/model/profile.ts';
+import { formatOutageRemedies } from '../shared/outage-remedies.ts';
+import { DEFAULT_TROUBLESHOOTING_HINTS, definePort } from '../shared/profile.ts';
+import { GUIDES } from '../shared/recovery-guides.ts';
 
 /**
  * Elasticsearch 9.2 and later always read the local cluster state, and log a deprecation for the

@@ -1,13 +1,11 @@
-import type { LogRules } from '../../model/log-schema.ts';
-import { RESTORE_QUORUM_FIRST, RETURN_VOLUMES } from '../../problems/rebuild.ts';
+import type { LogRules } from '../../common/model/log-schema.ts';
+import { RESTORE_QUORUM_FIRST, RETURN_VOLUMES } from '../../common/problems/rebuild.ts';
 import {
   addRequirement,
   createStep,
   type Steps,
   VOLUME_REPAIR_HINT,
-} from '../../problems/steps.ts';
-import { formatOutageRemedies } from '../outage-remedies.ts';
-import { GUIDES } from '../recovery-guides.ts';
+} from '../../common/problems/steps.ts';
 import {
   DATA_DIR_NOT_WRITABLE,
   DISK_FULL,
@@ -18,9 +16,11 @@ import {
   SLOW_FSYNC,
   TOO_MANY_OPEN_FILES,
   UNKNOWN_MEMBER_CONNECTS,
-} from './common.ts';
-import { createComparison } from './comparison.ts';
-import { ZTUNNEL_SIGNATURES } from './ztunnel.ts';
+} from '../shared/logs/common.ts';
+import { createComparison } from '../shared/logs/comparison.ts';
+import { ZTUNNEL_SIGNATURES } from '../shared/logs/ztunnel.ts';
+import { formatOutageRemedies } from '../shared/outage-remedies.ts';
+import { GUIDES } from '../shared/recovery-guides.ts';
 
 /**
  * Without a quorum, the member list cannot change. An empty member with the state `existing` keeps its ID and

@@ -1,7 +1,7 @@
-import type { Profile } from '../model/profile.ts';
-import { formatOutageRemedies } from './outage-remedies.ts';
-import { GUIDES } from './recovery-guides.ts';
-import { DEFAULT_TROUBLESHOOTING_HINTS, definePort } from './system.ts';
+import type { Profile } from '../../common/model/profile.ts';
+import { formatOutageRemedies } from '../shared/outage-remedies.ts';
+import { DEFAULT_TROUBLESHOOTING_HINTS, definePort } from '../shared/profile.ts';
+import { GUIDES } from '../shared/recovery-guides.ts';
 
 const NOSPACE_WARNING =
   'the database has reached its quota (alarm NOSPACE), so the server rejects writes';

@@ -1,5 +1,5 @@
-import type { Profile } from '../model/profile.ts';
-import { DEFAULT_TROUBLESHOOTING_HINTS, definePort } from './system.ts';
+import type { Profile } from '../../common/model/profile.ts';
+import { DEFAULT_TROUBLESHOOTING_HINTS, definePort } from '../shared/profile.ts';
 
 /**
  * Hazelcast members send each other a heartbeat every 5 s and remove a member after 60 s of silence

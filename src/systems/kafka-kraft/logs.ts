@@ -1,5 +1,4 @@
-import type { LogRules } from '../../model/log-schema.ts';
-import { GUIDES } from '../recovery-guides.ts';
+import type { LogRules } from '../../common/model/log-schema.ts';
 import {
   createJvmOptionSignature,
   DATA_DIR_NOT_WRITABLE,
@@ -7,8 +6,9 @@ import {
   defineSettingChange,
   JVM_RESOURCE_SIGNATURES,
   OUTAGE,
-} from './common.ts';
-import { ZTUNNEL_SIGNATURES } from './ztunnel.ts';
+} from '../shared/logs/common.ts';
+import { ZTUNNEL_SIGNATURES } from '../shared/logs/ztunnel.ts';
+import { GUIDES } from '../shared/recovery-guides.ts';
 
 /**
  * The lines that show a working quorum. "Kafka Server started" is not one of them, because a

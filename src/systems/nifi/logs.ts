@@ -1,12 +1,12 @@
-import type { LogRules } from '../../model/log-schema.ts';
+import type { LogRules } from '../../common/model/log-schema.ts';
 import {
   createJvmOptionSignature,
   defineFileChange,
   defineSettingChange,
   JVM_RESOURCE_SIGNATURES,
   OUTAGE,
-} from './common.ts';
-import { ZTUNNEL_SIGNATURES } from './ztunnel.ts';
+} from '../shared/logs/common.ts';
+import { ZTUNNEL_SIGNATURES } from '../shared/logs/ztunnel.ts';
 
 /** StandardFlowService logs these lines after the node has taken the cluster's flow. */
 const JOINED = /Setting Flow Controller's Node ID|Node reconnected\./.source;

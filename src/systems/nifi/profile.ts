@@ -1,5 +1,5 @@
-import type { Profile } from '../model/profile.ts';
-import { DEFAULT_TROUBLESHOOTING_HINTS, definePort } from './system.ts';
+import type { Profile } from '../../common/model/profile.ts';
+import { DEFAULT_TROUBLESHOOTING_HINTS, definePort } from '../shared/profile.ts';
 
 /**
  * Healthy NiFi nodes have no permanent connections. Every 5 s, a node looks up the cluster

@@ -1,5 +1,5 @@
-import type { Profile } from '../model/profile.ts';
-import { elasticsearch } from './elasticsearch.ts';
+import type { Profile } from '../../common/model/profile.ts';
+import { elasticsearch } from '../elasticsearch/profile.ts';
 
 /**
  * OpenSearch has the transport and coordination of Elasticsearch 7.10 (`ConnectionProfile`,

@@ -1,8 +1,14 @@
-import type { LogRules } from '../../model/log-schema.ts';
-import { createStep } from '../../problems/steps.ts';
-import { GUIDES } from '../recovery-guides.ts';
-import { DISK_FULL, defineFileChange, defineSettingChange, defineSteps, OUTAGE } from './common.ts';
-import { ZTUNNEL_SIGNATURES } from './ztunnel.ts';
+import type { LogRules } from '../../common/model/log-schema.ts';
+import { createStep } from '../../common/problems/steps.ts';
+import {
+  DISK_FULL,
+  defineFileChange,
+  defineSettingChange,
+  defineSteps,
+  OUTAGE,
+} from '../shared/logs/common.ts';
+import { ZTUNNEL_SIGNATURES } from '../shared/logs/ztunnel.ts';
+import { GUIDES } from '../shared/recovery-guides.ts';
 
 /** rabbit_node_monitor logs this line before it pauses the node. */
 const IN_MINORITY = /Cluster minority\/secondary status detected/.source;

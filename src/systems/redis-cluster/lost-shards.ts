@@ -1,7 +1,7 @@
-import { RETURN_VOLUMES } from '../../problems/rebuild.ts';
-import { createStep, type Step } from '../../problems/steps.ts';
-import { GUIDES } from '../../profiles/recovery-guides.ts';
-import { joinWithAnd } from '../../util/pure/lists.ts';
+import { RETURN_VOLUMES } from '../../common/problems/rebuild.ts';
+import { createStep, type Step } from '../../common/problems/steps.ts';
+import { joinWithAnd } from '../../common/util/pure/lists.ts';
+import { GUIDES } from '../shared/recovery-guides.ts';
 
 /** The steps for shards of which no pod has a copy. They discard nothing. */
 export const RESTORE_LOST_SHARDS: readonly Step[] = [

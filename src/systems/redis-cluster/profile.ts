@@ -1,7 +1,7 @@
-import type { Profile } from '../model/profile.ts';
-import { formatOutageRemedies } from './outage-remedies.ts';
-import { GUIDES } from './recovery-guides.ts';
-import { DEFAULT_TROUBLESHOOTING_HINTS, definePort } from './system.ts';
+import type { Profile } from '../../common/model/profile.ts';
+import { formatOutageRemedies } from '../shared/outage-remedies.ts';
+import { DEFAULT_TROUBLESHOOTING_HINTS, definePort } from '../shared/profile.ts';
+import { GUIDES } from '../shared/recovery-guides.ts';
 
 export const ACCEPT_WRITES_AGAIN = `Do not restart the master, because it may have data that it could not save. ${formatOutageRemedies('save-failed', 'memory-full', 'replicas-missing')} Redis then accepts writes again by itself.`;
 

@@ -1,7 +1,7 @@
-import type { Profile } from '../model/profile.ts';
-import { GUIDES } from './recovery-guides.ts';
-import { ACCEPT_NEW_PASSWORD, ACCEPT_WRITES_AGAIN } from './redis-cluster.ts';
-import { DEFAULT_TROUBLESHOOTING_HINTS, definePort } from './system.ts';
+import type { Profile } from '../../common/model/profile.ts';
+import { ACCEPT_NEW_PASSWORD, ACCEPT_WRITES_AGAIN } from '../redis-cluster/profile.ts';
+import { DEFAULT_TROUBLESHOOTING_HINTS, definePort } from '../shared/profile.ts';
+import { GUIDES } from '../shared/recovery-guides.ts';
 
 /**
  * A sentinel keeps one command connection to every other sentinel and pings it each second

@@ -1,7 +1,8 @@
 /** Describes how a system moves the role of a primary data server to a replica. */
-import type { ServerTarget } from '../../../collectors/server/connection.ts';
-import type { RolloutRisk } from '../../../problems/rollout-risks.ts';
-import type { RiskAcceptance } from '../risks.ts';
+
+import type { RiskAcceptance } from '../../cli/rollout/risks.ts';
+import type { RolloutRisk } from '../../common/problems/rollout-risks.ts';
+import type { ServerTarget } from './status/connection.ts';
 
 /** The `partner` of a handover is the server that carries it out: the replica itself, or a voter. */
 export type HandoverSide = 'primary' | 'partner';

@@ -1,7 +1,7 @@
 /** The remedies for the outage reasons that belong to one system, as reports print them and as the runbook shows them. */
 
-import type { OutageReason } from '../problems/outage-reasons.ts';
-import { fillInRemedy } from '../problems/remedy.ts';
+import type { OutageReason } from '../../common/problems/outage-reasons.ts';
+import { fillInRemedy } from '../../common/problems/remedy.ts';
 import { GUIDES } from './recovery-guides.ts';
 
 export const SYSTEM_OUTAGE_REMEDIES = {

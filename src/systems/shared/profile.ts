@@ -1,4 +1,4 @@
-import type { PortSpec, StatusQuery, TroubleshootingAdvice } from '../model/profile.ts';
+import type { PortSpec, StatusQuery, TroubleshootingAdvice } from '../../common/model/profile.ts';
 
 /**
  * Default values (all null) for the optional system-specific hints that appear in problem

@@ -1,6 +1,6 @@
 /**
  * The systems' own procedures. A remedy links to one of them instead of a step that discards data, or that forces an
- * election or a membership, unless a test runs that step on the real server (test/profiles/risky-steps.test.ts).
+ * election or a membership, unless a test runs that step on the real server (test/systems/risky-steps.test.ts).
  */
 const CASSANDRA = 'https://cassandra.apache.org/doc/5.0/cassandra/managing/operating';
 const CLICKHOUSE_KEEPER = 'https://clickhouse.com/docs/guides/oss/deployment-and-scaling/keeper';

@@ -1,6 +1,6 @@
-import type { Profile } from '../model/profile.ts';
-import { GUIDES } from './recovery-guides.ts';
-import { DEFAULT_TROUBLESHOOTING_HINTS, definePort } from './system.ts';
+import type { Profile } from '../../common/model/profile.ts';
+import { DEFAULT_TROUBLESHOOTING_HINTS, definePort } from '../shared/profile.ts';
+import { GUIDES } from '../shared/recovery-guides.ts';
 
 /**
  * With integrated storage, Vault and OpenBao run hashicorp/raft on the cluster port, and the leader

@@ -1,8 +1,8 @@
 /** The repair of a ZooKeeper member whose files are damaged. */
-import type { Rebuild } from '../../problems/rebuild.ts';
-import { addRequirement, createStep, VOLUME_REPAIR_HINT } from '../../problems/steps.ts';
-import { GUIDES } from '../recovery-guides.ts';
-import { createComparison, JOIN_LINES } from './comparison.ts';
+import type { Rebuild } from '../../common/problems/rebuild.ts';
+import { addRequirement, createStep, VOLUME_REPAIR_HINT } from '../../common/problems/steps.ts';
+import { createComparison, JOIN_LINES } from '../shared/logs/comparison.ts';
+import { GUIDES } from '../shared/recovery-guides.ts';
 
 const JOINED = 'intact/joined';
 

@@ -1,8 +1,7 @@
-import type { LogRules, LogSignature } from '../../model/log-schema.ts';
-import { MESH_HINT_BY_KIND, MESH_HINTS } from '../../problems/mesh-advice.ts';
-import { RESTORE_QUORUM_FIRST } from '../../problems/rebuild.ts';
-import { createStep, VOLUME_REPAIR_HINT } from '../../problems/steps.ts';
-import { QUORUM_TLS_REMEDY } from '../zookeeper.ts';
+import type { LogRules, LogSignature } from '../../common/model/log-schema.ts';
+import { MESH_HINT_BY_KIND, MESH_HINTS } from '../../common/problems/mesh-advice.ts';
+import { RESTORE_QUORUM_FIRST } from '../../common/problems/rebuild.ts';
+import { createStep, VOLUME_REPAIR_HINT } from '../../common/problems/steps.ts';
 import {
   createJvmOptionSignature,
   DATA_DIR_NOT_WRITABLE,
@@ -14,9 +13,10 @@ import {
   OUTAGE,
   SLOW_FSYNC,
   UNKNOWN_MEMBER_CONNECTS,
-} from './common.ts';
-import { RESYNC } from './zookeeper-repair.ts';
-import { TUNNEL_REFUSED, ZTUNNEL_SIGNATURES } from './ztunnel.ts';
+} from '../shared/logs/common.ts';
+import { TUNNEL_REFUSED, ZTUNNEL_SIGNATURES } from '../shared/logs/ztunnel.ts';
+import { RESYNC } from './log-repairs.ts';
+import { QUORUM_TLS_REMEDY } from './profile.ts';
 
 const CHECK_NAMES =
   'Check the Service name, the namespace and the cluster domain (usually cluster.local) in the server.N lines. The headless Service needs publishNotReadyAddresses: true, unless an operator manages it.';

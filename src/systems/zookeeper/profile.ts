@@ -1,6 +1,6 @@
-import type { Profile } from '../model/profile.ts';
-import { GUIDES } from './recovery-guides.ts';
-import { definePort } from './system.ts';
+import type { Profile } from '../../common/model/profile.ts';
+import { definePort } from '../shared/profile.ts';
+import { GUIDES } from '../shared/recovery-guides.ts';
 
 /** The status protocol that uses the command `srvr`, and for which `--ask srvr` means `--ask server`. */
 export const SRVR_PROTOCOL = 'zookeeper';

@@ -1,5 +1,5 @@
-import { createStep, type Step } from '../../problems/steps.ts';
-import { quoteShellArgument } from '../../util/pure/shell.ts';
+import { createStep, type Step } from '../../common/problems/steps.ts';
+import { quoteShellArgument } from '../../common/util/pure/shell.ts';
 
 interface RemovedVoter {
   /** The name of the pod that no longer exists. */

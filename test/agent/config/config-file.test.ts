@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readConfigFile } from '../../src/config/config-file.ts';
+import { readConfigFile } from '../../../src/agent/config/config-file.ts';
 
 function readValues(yaml: string) {
   return Object.fromEntries([...readConfigFile('f', yaml)].map(([name, { text }]) => [name, text]));

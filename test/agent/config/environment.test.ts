@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readEnvironment } from '../../src/config/sources.ts';
+import { readEnvironment } from '../../../src/agent/config/sources.ts';
 import { invoke } from './invocation.ts';
 
 test('ignores the service link variables of a Service named quorum-probe', () => {

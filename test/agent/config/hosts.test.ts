@@ -1,8 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { parseHost, parseListenAddress, toCanonicalAddress } from '../../src/config/hosts.ts';
-import { UsageError } from '../../src/config/usage-error.ts';
+import {
+  parseHost,
+  parseListenAddress,
+  toCanonicalAddress,
+} from '../../../src/common/input/hosts.ts';
+import { UsageError } from '../../../src/common/input/usage-error.ts';
 
 test('canonicalizes addresses and converts IPv4-mapped addresses to IPv4', () => {
   assert.equal(toCanonicalAddress('10.0.0.1'), '10.0.0.1');

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { SERVE_AND_SCAN_OPTIONS } from '../../src/config/options.ts';
-import { hasEnvoyAdmin } from '../../src/config/settings.ts';
-import { MESH_KINDS } from '../../src/model/link.ts';
-import { PROFILES } from '../../src/profiles/index.ts';
-import { listens } from '../links/rows.ts';
+import { SERVE_AND_SCAN_OPTIONS } from '../../../src/agent/config/options.ts';
+import { hasEnvoyAdmin } from '../../../src/agent/config/settings.ts';
+import { MESH_KINDS } from '../../../src/common/model/link.ts';
+import { PROFILES } from '../../../src/systems/index.ts';
+import { listens } from '../connections/rows.ts';
 import { invoke } from './invocation.ts';
 
 async function resolveServe(...argv: readonly string[]) {

@@ -2,7 +2,7 @@ import {
   type CliArgsAndEnvironment,
   type ParsedCliCommand,
   parseCliCommand,
-} from '../../src/config/invocation.ts';
+} from '../../../src/agent/config/invocation.ts';
 
 export interface TestInputs {
   readonly argv?: readonly string[];

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseMembersFile } from '../../src/collectors/zookeeper/parse-members-file.ts';
-import { formatProfileYaml } from '../../src/commands/profiles.ts';
-import { readConfigFile } from '../../src/config/config-file.ts';
-import { readProfileFile } from '../../src/config/profile-file.ts';
-import { readClientConfig, readWebConfig } from '../../src/config/web-config.ts';
-import { zookeeper } from '../../src/profiles/zookeeper.ts';
+import { readConfigFile } from '../../../src/agent/config/config-file.ts';
+import { readProfileFile } from '../../../src/agent/config/profile-file.ts';
+import { readClientConfig, readWebConfig } from '../../../src/agent/config/web-config.ts';
+import { formatProfileYaml } from '../../../src/cli/profiles/profiles.ts';
+import { parseMembersFile } from '../../../src/systems/zookeeper/members/parse-members-file.ts';
+import { zookeeper } from '../../../src/systems/zookeeper/profile.ts';
 
 const HASH = '$2y$10$mDwo.lAisC94iLAyP81MCesa29IzH37oigHC/42V2pdJlUprsJPze';
 

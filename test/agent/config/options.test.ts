@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { SERVE_AND_SCAN_OPTIONS, toEnvVarName } from '../../src/config/options.ts';
+import { SERVE_AND_SCAN_OPTIONS, toEnvVarName } from '../../../src/agent/config/options.ts';
 
 test('option names are unique and lower case, and map to environment variables', () => {
   const names = SERVE_AND_SCAN_OPTIONS.map(({ name }) => name);

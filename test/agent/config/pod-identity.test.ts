@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { parsePodIdentity } from '../../src/config/ensemble.ts';
-import { isLocalPodService } from '../../src/model/names.ts';
+import { parsePodIdentity } from '../../../src/agent/config/ensemble.ts';
+import { isLocalPodService } from '../../../src/common/model/names.ts';
 
 /** An /etc/hosts file written by the kubelet of Kubernetes 1.34. */
 const HOSTS = `# Kubernetes-managed hosts file.

@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { Ajv2020 } from 'ajv/dist/2020.js';
-import { formatProfileYaml } from '../../src/commands/profiles.ts';
-import { readProfileFile } from '../../src/config/profile-file.ts';
-import { UsageError } from '../../src/config/usage-error.ts';
-import { getBuiltInProfile } from '../../src/config/values.ts';
-import { buildProfileJsonSchema } from '../../src/model/profile-schema.ts';
-import { VOLUME_REPAIR_HINT } from '../../src/problems/steps.ts';
-import { PROFILES_WITH_LOGS } from '../../src/profiles/logs/index.ts';
+import { readProfileFile } from '../../../src/agent/config/profile-file.ts';
+import { formatProfileYaml } from '../../../src/cli/profiles/profiles.ts';
+import { UsageError } from '../../../src/common/input/usage-error.ts';
+import { getBuiltInProfile } from '../../../src/common/input/values.ts';
+import { buildProfileJsonSchema } from '../../../src/common/model/profile-schema.ts';
+import { VOLUME_REPAIR_HINT } from '../../../src/common/problems/steps.ts';
+import { PROFILES_WITH_LOGS } from '../../../src/systems/logs.ts';
 import { invoke } from './invocation.ts';
 
 const validate = new Ajv2020({ allErrors: true }).compile(buildProfileJsonSchema() as object);
@@ -27,7 +27,7 @@ for (const [name, profile] of PROFILES_WITH_LOGS) {
 
 for (const name of ['zookeeper', 'rabbitmq', 'etcd'] as const) {
   test(`reads ${name} in the legacy profile format`, () => {
-    const file = new URL(`../fixtures/profiles/old-form-${name}.yaml`, import.meta.url);
+    const file = new URL(`../../fixtures/profiles/old-form-${name}.yaml`, import.meta.url);
     const read = readProfileFile('old.yaml', readFileSync(file, 'utf8'));
     const { advice, status, logs, rolloutCheckedAgainst, ...now } =
       PROFILES_WITH_LOGS.get(name) ?? assert.fail(`no ${name}`);
@@ -97,7 +97,7 @@ test('the hint for volumes implies changesData, unless the signature sets that k
 });
 
 test('reports errors in the legacy profile format', () => {
-  const file = new URL('../fixtures/profiles/old-form-etcd.yaml', import.meta.url);
+  const file = new URL('../../fixtures/profiles/old-form-etcd.yaml', import.meta.url);
   const text = readFileSync(file, 'utf8');
   for (const [before, after, refusal] of [
     [
@@ -323,7 +323,7 @@ test('names the option if the profile file cannot be read', async () => {
 });
 
 test('a missing key is called missing, and a no-break space is named as a possible cause', () => {
-  const file = new URL('../fixtures/profiles/old-form-etcd.yaml', import.meta.url);
+  const file = new URL('../../fixtures/profiles/old-form-etcd.yaml', import.meta.url);
   const text = readFileSync(file, 'utf8');
   const read = (edited: string) => () => readProfileFile('p.yaml', edited);
   assert.throws(read(text.replace(/^title:.*\n/m, '')), /p\.yaml: title is missing/);

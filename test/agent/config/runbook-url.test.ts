@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseRunbookUrl } from '../../src/config/values.ts';
+import { parseRunbookUrl } from '../../../src/common/input/values.ts';
 
 test('accepts HTTP and HTTPS runbook URLs', () => {
   assert.equal(

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { listAuthorizations } from '../../src/collectors/client-connection.ts';
-import { addServerLogin } from '../../src/commands/shared/server-login.ts';
-import { elasticsearch } from '../../src/profiles/elasticsearch.ts';
-import { invoke } from '../config/invocation.ts';
+import { addServerLogin } from '../../../src/agent/config/server-login.ts';
+import { listAuthorizations } from '../../../src/common/io/client-connection.ts';
+import { elasticsearch } from '../../../src/systems/elasticsearch/profile.ts';
+import { invoke } from './invocation.ts';
 
 async function listLogins(environment: Record<string, string>): Promise<string[]> {
   const command = await invoke({ environment });

@@ -5,7 +5,7 @@ import {
   computeEditDistance,
   findClosestMatch,
   formatTypoSuggestion,
-} from '../../src/config/usage-error.ts';
+} from '../../../src/common/input/usage-error.ts';
 
 test('insertions, deletions, replacements and swaps each count as one edit', () => {
   assert.equal(computeEditDistance('members', 'members'), 0);

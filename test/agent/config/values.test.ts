@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { UsageError } from '../../src/config/usage-error.ts';
+import { UsageError } from '../../../src/common/input/usage-error.ts';
 import {
   createDurationOptionType,
   createEnumListOptionType,
@@ -10,7 +10,7 @@ import {
   flagOptionType,
   percentOptionType,
   portOverrideOptionType,
-} from '../../src/config/values.ts';
+} from '../../../src/common/input/values.ts';
 
 const anyDuration = createDurationOptionType('0s', '60m');
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readClientConfig, readWebConfig } from '../../src/config/web-config.ts';
+import { readClientConfig, readWebConfig } from '../../../src/agent/config/web-config.ts';
 
 const HASH = '$2y$10$mDwo.lAisC94iLAyP81MCesa29IzH37oigHC/42V2pdJlUprsJPze';
 const TLS = 'tls_server_config:\n  cert_file: server.crt\n  key_file: /keys/server.key\n';

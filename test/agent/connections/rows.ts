@@ -1,9 +1,9 @@
-import { MESH_DETECTION_PORTS, MESH_REDIRECT_PORTS } from '../../src/links/mesh.ts';
-import type { Profile } from '../../src/model/profile.ts';
-import type { Owner, Socket, SocketTable } from '../../src/model/socket.ts';
-import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import { createProcNetTcpParser } from '../../src/sockets/proc.ts';
-import { groupPortsByPurpose } from '../../src/sockets/table.ts';
+import { MESH_DETECTION_PORTS, MESH_REDIRECT_PORTS } from '../../../src/agent/connections/mesh.ts';
+import { createProcNetTcpParser } from '../../../src/agent/sockets/proc.ts';
+import { groupPortsByPurpose } from '../../../src/agent/sockets/table.ts';
+import type { Profile } from '../../../src/common/model/profile.ts';
+import type { Owner, Socket, SocketTable } from '../../../src/common/model/socket.ts';
+import { zookeeper } from '../../../src/systems/zookeeper/profile.ts';
 import { fileText, getSocketFamily } from '../sockets/kernel-text.ts';
 
 /** The IP addresses of the local pod and its two peers in most tests. */

@@ -1,13 +1,16 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { MESH_DETECTION_PORTS, MESH_REDIRECT_PORTS } from '../../src/links/mesh.ts';
-import { extractServerSockets, type ServerSocketOptions } from '../../src/links/server-sockets.ts';
-import type { Link, ServerSockets } from '../../src/model/link.ts';
-import type { Socket, SocketTable } from '../../src/model/socket.ts';
-import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import { createProcNetTcpParser } from '../../src/sockets/proc.ts';
-import { groupPortsByPurpose } from '../../src/sockets/table.ts';
+import { MESH_DETECTION_PORTS, MESH_REDIRECT_PORTS } from '../../../src/agent/connections/mesh.ts';
+import {
+  extractServerSockets,
+  type ServerSocketOptions,
+} from '../../../src/agent/connections/server-sockets.ts';
+import { createProcNetTcpParser } from '../../../src/agent/sockets/proc.ts';
+import { groupPortsByPurpose } from '../../../src/agent/sockets/table.ts';
+import type { Link, ServerSockets } from '../../../src/common/model/link.ts';
+import type { Socket, SocketTable } from '../../../src/common/model/socket.ts';
+import { zookeeper } from '../../../src/systems/zookeeper/profile.ts';
 import {
   APP,
   buildTable,
@@ -60,7 +63,7 @@ function capture(name: string): SocketTable {
     rowCap: 4096,
     littleEndian: true,
   });
-  scanner.push(readFileSync(new URL(`../fixtures/rows/${name}.tcp`, import.meta.url)));
+  scanner.push(readFileSync(new URL(`../../fixtures/rows/${name}.tcp`, import.meta.url)));
   scanner.end();
   return scanner.table();
 }

@@ -1,7 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { countUnreadBytes, detectTcpStall, getLinkState } from '../../src/links/stall.ts';
-import { read } from '../cli/listings/reading.ts';
+import {
+  countUnreadBytes,
+  detectTcpStall,
+  getLinkState,
+} from '../../../src/agent/connections/stall.ts';
+import { read } from '../../cli/scan/listings/reading.ts';
 import { row } from './rows.ts';
 
 const idle = row('10.0.0.1:40000', '10.0.0.3:2888', 1000, { timer: 'keepalive' });

@@ -1,4 +1,4 @@
-import type { Socket, SocketTable, TcpInfo } from '../../src/model/socket.ts';
+import type { Socket, SocketTable, TcpInfo } from '../../../src/common/model/socket.ts';
 
 /** The TCP info of a healthy connection within one rack. */
 export const TCP_INFO: TcpInfo = {

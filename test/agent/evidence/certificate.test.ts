@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import * as fc from 'fast-check';
-import { readCertificate, watchCertificate } from '../../src/collectors/certificate.ts';
+import { readCertificate, watchCertificate } from '../../../src/agent/evidence/certificate.ts';
 
-const CHAIN = join(import.meta.dirname, '../fixtures/certificates/chain.pem');
+const CHAIN = join(import.meta.dirname, '../../fixtures/certificates/chain.pem');
 const chain = readFileSync(CHAIN, 'utf8');
 const [leaf = '', authority = ''] = chain.split(/(?<=-----END CERTIFICATE-----\n)/);
 

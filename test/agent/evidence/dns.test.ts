@@ -10,9 +10,9 @@ import {
   createMissingPodCheck,
   type DnsPoller,
   lookupHostAlias,
-} from '../../src/collectors/dns.ts';
-import type { PodIdentity } from '../../src/model/names.ts';
-import type { Address } from '../../src/model/socket.ts';
+} from '../../../src/agent/evidence/dns.ts';
+import type { PodIdentity } from '../../../src/common/model/names.ts';
+import type { Address } from '../../../src/common/model/socket.ts';
 
 interface FakeDns {
   readonly names: DnsPoller;

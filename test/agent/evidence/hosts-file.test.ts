@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { readHostsFile } from '../../src/commands/process.ts';
+import { readHostsFile } from '../../../src/process.ts';
 
 function createTemporaryDirectory(t: TestContext): string {
   const path = mkdtempSync(join(tmpdir(), 'quorum-probe-hosts-'));

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { watchNetworkInterfaces } from '../../src/collectors/interfaces.ts';
+import { watchNetworkInterfaces } from '../../../src/agent/evidence/interfaces.ts';
 
 const IPV4 = { family: 'IPv4', netmask: '', mac: '', internal: false, cidr: null } as const;
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { createNodeLoadReader } from '../../src/collectors/node-load.ts';
+import { createNodeLoadReader } from '../../../src/agent/evidence/node-load.ts';
 
 test("the node's load and memory match the kernel's figures", async () => {
   const { load, cpus, availableBytes, memoryBytes } = await createNodeLoadReader()();

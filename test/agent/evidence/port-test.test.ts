@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer, type Socket } from 'node:net';
 import { test } from 'node:test';
-import { probePort } from '../../src/collectors/port-test.ts';
-import { freePort } from '../support/free-port.ts';
+import { probePort } from '../../../src/agent/evidence/port-test.ts';
+import { freePort } from '../../support/free-port.ts';
 
 const ignore = () => {};
 const closeAtEnd = (socket: Socket) => socket.on('end', () => socket.end());

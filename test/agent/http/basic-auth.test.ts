@@ -6,7 +6,7 @@ import {
   createPasswordChecker,
   type PasswordVerifier,
   verifyPasswordInWorkerThread,
-} from '../../src/http/auth/passwords.ts';
+} from '../../../src/agent/http/auth/passwords.ts';
 import { createFakeView } from './sample-report.ts';
 import { serve } from './test-server.ts';
 

@@ -8,7 +8,7 @@ import {
   type HttpServer,
   keepConnectionOpen,
   startHttpServer,
-} from '../../src/http/server.ts';
+} from '../../../src/agent/http/server.ts';
 import { connectRawClient, formatRequest, type RawClient } from './raw-client.ts';
 import { waitUntil } from './test-server.ts';
 

@@ -1,9 +1,9 @@
-import type { ReadinessReport } from '../../src/model/readiness.ts';
-import type { Report } from '../../src/model/report.ts';
-import { formatPrimaryFinding } from '../../src/problems/finding-groups.ts';
-import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import { summarizeEnsembleHealth } from '../../src/quorum/ensemble/summary.ts';
-import { buildEnsembleView, type LocalReport } from '../../src/quorum/ensemble/view.ts';
+import { summarizeEnsembleHealth } from '../../../src/agent/quorum/ensemble/summary.ts';
+import { buildEnsembleView, type LocalReport } from '../../../src/agent/quorum/ensemble/view.ts';
+import type { ReadinessReport } from '../../../src/common/model/readiness.ts';
+import type { Report } from '../../../src/common/model/report.ts';
+import { formatPrimaryFinding } from '../../../src/common/problems/finding-groups.ts';
+import { zookeeper } from '../../../src/systems/zookeeper/profile.ts';
 
 /** The fields that can be derived from the rest of a report. */
 type Derived = 'readiness' | 'ensemble';

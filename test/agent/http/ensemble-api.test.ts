@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { type ClientRequest, type IncomingMessage, request } from 'node:http';
 import { type TestContext, test } from 'node:test';
-import { createEnsembleApiRouter } from '../../src/http/api.ts';
-import type { EnsembleStatusDocument } from '../../src/model/ensemble.ts';
-import type { Transition } from '../../src/model/transition.ts';
+import { createEnsembleApiRouter } from '../../../src/agent/http/api.ts';
+import type { EnsembleStatusDocument } from '../../../src/common/model/ensemble.ts';
+import type { Transition } from '../../../src/common/model/transition.ts';
 import { createFakeView, createLeaderReport } from './sample-report.ts';
 import { serve, type TestServer, waitUntil } from './test-server.ts';
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { formatHealthText } from '../../src/http/health.ts';
-import { CHECK_STATUSES } from '../../src/model/vocabulary.ts';
-import { formatPrimaryFinding } from '../../src/problems/finding-groups.ts';
+import { formatHealthText } from '../../../src/agent/http/health.ts';
+import { CHECK_STATUSES } from '../../../src/common/model/vocabulary.ts';
+import { formatPrimaryFinding } from '../../../src/common/problems/finding-groups.ts';
 import { createCheck, createFinding } from './sample-report.ts';
 
 const MARKS = { pass: '+', warn: '+', fail: '-', unknown: '?' } as const;

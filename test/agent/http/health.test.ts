@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ReadinessReport } from '../../src/model/readiness.ts';
-import { buildFailedScanReport, markReportStale } from '../../src/report/failed-scan.ts';
+import { buildFailedScanReport, markReportStale } from '../../../src/agent/report/failed-scan.ts';
+import type { ReadinessReport } from '../../../src/common/model/readiness.ts';
 import { observe } from '../quorum/observation.ts';
 import { ONE_SHOT } from '../quorum/scans.ts';
 import {

@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { type TestContext, test } from 'node:test';
-import type { Report } from '../../src/model/report.ts';
-import { TCP_STATES } from '../../src/model/socket.ts';
-import { FINDING_CODES } from '../../src/problems/findings.ts';
-import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import { listCheckNames } from '../../src/report/checks.ts';
-import { skipWithout, toolPath } from '../support/tools.ts';
+import { listCheckNames } from '../../../src/agent/report/checks.ts';
+import type { Report } from '../../../src/common/model/report.ts';
+import { TCP_STATES } from '../../../src/common/model/socket.ts';
+import { FINDING_CODES } from '../../../src/common/problems/findings.ts';
+import { zookeeper } from '../../../src/systems/zookeeper/profile.ts';
+import { skipWithout, toolPath } from '../../support/tools.ts';
 import { formatSeriesKey, parseExposition, type Series } from './metrics/parse.ts';
 import { createResponses, TCP_INFO } from './metrics/sample-sources.ts';
 import { connectRawClient, formatRequest, type RawClient } from './raw-client.ts';
@@ -23,7 +23,7 @@ import {
 } from './sample-report.ts';
 import { serve, waitUntil } from './test-server.ts';
 
-const GOLDEN = new URL('../fixtures/http/metrics.txt', import.meta.url);
+const GOLDEN = new URL('../../fixtures/http/metrics.txt', import.meta.url);
 
 /** Lists the series that every sidecar exports from its first scrape. */
 function listPermanentSeries(): string[] {

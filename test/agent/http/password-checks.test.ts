@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
-import { createPasswordChecker } from '../../src/http/auth/passwords.ts';
+import { createPasswordChecker } from '../../../src/agent/http/auth/passwords.ts';
 
 const USERS = new Map([['alice', 'hash of alice']]);
 

@@ -1,12 +1,12 @@
-import type { MonitoredTargets } from '../../src/http/health.ts';
+import type { MonitoredTargets } from '../../../src/agent/http/health.ts';
 import {
   SCAN_ERRORS,
   type SidecarCounters,
   type SidecarStateReader,
-} from '../../src/model/agent-view.ts';
-import type { Check, Finding, PortReport, Report } from '../../src/model/report.ts';
-import type { FindingCode } from '../../src/problems/findings.ts';
-import { createZeroCounts } from '../../src/util/pure/collections.ts';
+} from '../../../src/common/model/agent-view.ts';
+import type { Check, Finding, PortReport, Report } from '../../../src/common/model/report.ts';
+import type { FindingCode } from '../../../src/common/problems/findings.ts';
+import { createZeroCounts } from '../../../src/common/util/pure/collections.ts';
 import { withReadiness } from './derived-fields.ts';
 
 export const PEERS = ['zk-0.zk', 'zk-1.zk', 'zk-3.zk', 'zk-4.zk'];

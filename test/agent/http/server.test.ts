@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { request } from 'node:http';
 import { connect, type Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
-import { DEFAULT_CONNECTION_LIMITS, startHttpServer } from '../../src/http/server.ts';
-import { waitForClose } from '../support/closed.ts';
+import { DEFAULT_CONNECTION_LIMITS, startHttpServer } from '../../../src/agent/http/server.ts';
+import { waitForClose } from '../../support/closed.ts';
 import { createFakeView } from './sample-report.ts';
 import { serve, waitUntil } from './test-server.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { formatHealthText } from '../../src/http/health.ts';
+import { formatHealthText } from '../../../src/agent/http/health.ts';
 import { scanOnce } from '../quorum/scans.ts';
 import { LEADER } from '../quorum/zookeeper-rows.ts';
 

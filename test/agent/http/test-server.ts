@@ -1,11 +1,11 @@
 import { request } from 'node:http';
 import type { TestContext } from 'node:test';
 import { Router } from 'express';
-import { createSidecarHttpApp, type SidecarHttpAppOptions } from '../../src/http/app.ts';
-import type { ConnectionLimits } from '../../src/http/server.ts';
-import { type HttpServer, startHttpServer } from '../../src/http/server.ts';
-import type { SidecarStateReader } from '../../src/model/agent-view.ts';
-import { eventually } from '../support/eventually.ts';
+import { createSidecarHttpApp, type SidecarHttpAppOptions } from '../../../src/agent/http/app.ts';
+import type { ConnectionLimits } from '../../../src/agent/http/server.ts';
+import { type HttpServer, startHttpServer } from '../../../src/agent/http/server.ts';
+import type { SidecarStateReader } from '../../../src/common/model/agent-view.ts';
+import { eventually } from '../../support/eventually.ts';
 import { BUILD, WATCHED } from './sample-report.ts';
 
 export interface TestResponse {

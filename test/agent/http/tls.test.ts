@@ -10,19 +10,19 @@ import {
   type HttpServer,
   keepConnectionOpen,
   startHttpServer,
-} from '../../src/http/server.ts';
+} from '../../../src/agent/http/server.ts';
 import {
   createTlsServerFactory,
   type TlsMaterial,
   type TlsServerFactory,
-} from '../../src/http/tls.ts';
-import type { ClientAuthType } from '../../src/model/web-config.ts';
+} from '../../../src/agent/http/tls.ts';
+import type { ClientAuthType } from '../../../src/common/model/web-config.ts';
 import {
   type Authority,
   createCertificateAuthority,
   type KeyPair,
-} from '../support/certificates.ts';
-import { skipWithout } from '../support/tools.ts';
+} from '../../support/certificates.ts';
+import { skipWithout } from '../../support/tools.ts';
 import { connectRawClient, formatRequest } from './raw-client.ts';
 import { waitUntil } from './test-server.ts';
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { DnsAnswers } from '../../src/model/names.ts';
-import type { Socket } from '../../src/model/socket.ts';
-import { listens, member, PEERS, POD, row, unanswered } from '../links/rows.ts';
+import type { DnsAnswers } from '../../../src/common/model/names.ts';
+import type { Socket } from '../../../src/common/model/socket.ts';
+import { listens, member, PEERS, POD, row, unanswered } from '../connections/rows.ts';
 import { listCodes } from '../quorum/scans.ts';
 import { endsAtProxy } from '../quorum/zookeeper-rows.ts';
 import { fileText } from '../sockets/kernel-text.ts';

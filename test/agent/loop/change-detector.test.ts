@@ -3,11 +3,11 @@ import { test } from 'node:test';
 import {
   createHealthInputChangeDetector,
   MANY_CONNECTIONS,
-} from '../../src/agent/change-detector.ts';
-import { type EnvoyResponse, NO_QUERY_RESULTS } from '../../src/model/evidence.ts';
-import { KEEP_ALL_SOCKETS, type Socket } from '../../src/model/socket.ts';
-import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import { buildTable, listens, POD, row } from '../links/rows.ts';
+} from '../../../src/agent/loop/change-detector.ts';
+import { type EnvoyResponse, NO_QUERY_RESULTS } from '../../../src/common/model/evidence.ts';
+import { KEEP_ALL_SOCKETS, type Socket } from '../../../src/common/model/socket.ts';
+import { zookeeper } from '../../../src/systems/zookeeper/profile.ts';
+import { buildTable, listens, POD, row } from '../connections/rows.ts';
 import { observe } from '../quorum/observation.ts';
 
 function buildTableWithConnections(count: number) {

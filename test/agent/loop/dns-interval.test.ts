@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { needsFrequentDnsPolling } from '../../src/agent/dns-interval.ts';
-import { member, PEERS, POD, row } from '../links/rows.ts';
+import { needsFrequentDnsPolling } from '../../../src/agent/loop/dns-interval.ts';
+import { member, PEERS, POD, row } from '../connections/rows.ts';
 import { createAgentHarness } from './harness.ts';
 import { createFakeProcDirectory } from './pod.ts';
 

@@ -4,13 +4,13 @@ import {
   createAgent,
   type PodEnvironmentSnapshot,
   type SocketScanOutcome,
-} from '../../src/agent/loop.ts';
-import { createMetricCounterRecorder } from '../../src/agent/totals.ts';
-import { NO_QUERY_RESULTS } from '../../src/model/evidence.ts';
-import type { Report } from '../../src/model/report.ts';
-import type { EvaluationSettings, ScanSettings } from '../../src/model/settings.ts';
-import { createProcSocketSource } from '../../src/sockets/source.ts';
-import { POD } from '../links/rows.ts';
+} from '../../../src/agent/loop/loop.ts';
+import { createMetricCounterRecorder } from '../../../src/agent/loop/totals.ts';
+import { createProcSocketSource } from '../../../src/agent/sockets/source.ts';
+import { NO_QUERY_RESULTS } from '../../../src/common/model/evidence.ts';
+import type { Report } from '../../../src/common/model/report.ts';
+import type { EvaluationSettings, ScanSettings } from '../../../src/common/model/settings.ts';
+import { POD } from '../connections/rows.ts';
 import { AGENT } from '../quorum/scans.ts';
 import type { FakeProcDirectory } from './pod.ts';
 

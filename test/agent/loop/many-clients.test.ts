@@ -3,19 +3,22 @@ import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { scanPodSockets } from '../../src/agent/socket-poller.ts';
-import { EMPTY_NON_SOCKET_HEALTH_INPUTS } from '../../src/model/observation.ts';
-import type { EvaluationSettings } from '../../src/model/settings.ts';
-import type { Socket } from '../../src/model/socket.ts';
-import { hazelcast } from '../../src/profiles/hazelcast.ts';
-import { redisSentinel } from '../../src/profiles/redis-sentinel.ts';
-import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import { buildClientFilter } from '../../src/quorum/members/client-filter.ts';
-import { buildSocketPriorityFilter, STATE_BEFORE_FIRST_SCAN } from '../../src/quorum/state.ts';
-import { createProcNetTcpParser } from '../../src/sockets/proc.ts';
-import type { SocketSource } from '../../src/sockets/table.ts';
-import { createCpuMeter } from '../../src/sockets/timing.ts';
-import { istioSidecar, listens, member, PEERS, POD, PROXY, row } from '../links/rows.ts';
+import { scanPodSockets } from '../../../src/agent/loop/socket-poller.ts';
+import { buildClientFilter } from '../../../src/agent/quorum/members/client-filter.ts';
+import {
+  buildSocketPriorityFilter,
+  STATE_BEFORE_FIRST_SCAN,
+} from '../../../src/agent/quorum/state.ts';
+import { createProcNetTcpParser } from '../../../src/agent/sockets/proc.ts';
+import type { SocketSource } from '../../../src/agent/sockets/table.ts';
+import { createCpuMeter } from '../../../src/agent/sockets/timing.ts';
+import { EMPTY_NON_SOCKET_HEALTH_INPUTS } from '../../../src/common/model/observation.ts';
+import type { EvaluationSettings } from '../../../src/common/model/settings.ts';
+import type { Socket } from '../../../src/common/model/socket.ts';
+import { hazelcast } from '../../../src/systems/hazelcast/profile.ts';
+import { redisSentinel } from '../../../src/systems/redis-sentinel/profile.ts';
+import { zookeeper } from '../../../src/systems/zookeeper/profile.ts';
+import { istioSidecar, listens, member, PEERS, POD, PROXY, row } from '../connections/rows.ts';
 import { counters } from '../quorum/observation.ts';
 import { createSizedEnsemble, listByAddress, ONE_SHOT, scanOnce } from '../quorum/scans.ts';
 import { fileText } from '../sockets/kernel-text.ts';

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import type { PodEnvironmentSnapshot } from '../../src/agent/loop.ts';
-import { NO_QUERY_RESULTS } from '../../src/model/evidence.ts';
-import type { EvaluationSettings } from '../../src/model/settings.ts';
-import type { Socket } from '../../src/model/socket.ts';
-import { hazelcast } from '../../src/profiles/hazelcast.ts';
-import { openNetlinkSource } from '../../src/sockets/source.ts';
+import type { PodEnvironmentSnapshot } from '../../../src/agent/loop/loop.ts';
+import { openNetlinkSource } from '../../../src/agent/sockets/source.ts';
+import { NO_QUERY_RESULTS } from '../../../src/common/model/evidence.ts';
+import type { EvaluationSettings } from '../../../src/common/model/settings.ts';
+import type { Socket } from '../../../src/common/model/socket.ts';
+import { hazelcast } from '../../../src/systems/hazelcast/profile.ts';
 import {
   istioSidecar,
   listens,
@@ -15,8 +15,8 @@ import {
   PROXY,
   row,
   unanswered,
-} from '../links/rows.ts';
-import { TCP_INFO } from '../links/tcp-info.ts';
+} from '../connections/rows.ts';
+import { TCP_INFO } from '../connections/tcp-info.ts';
 import { createSizedEnsemble } from '../quorum/scans.ts';
 import { fakeNetlink, respondWithSockets } from '../sockets/fake-kernel.ts';
 import { type AgentHarness, createAgentHarness } from './harness.ts';

@@ -2,7 +2,7 @@ import { accessSync, constants, mkdirSync, mkdtempSync, rmSync, writeFileSync } 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
-import type { Socket } from '../../src/model/socket.ts';
+import type { Socket } from '../../../src/common/model/socket.ts';
 import { fileText, getSocketFamily } from '../sockets/kernel-text.ts';
 
 /** The kernel counters that a test changes. */

@@ -1,21 +1,21 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { EnvoyQueries } from '../../src/agent/envoy-poller.ts';
+import type { EnvoyQueries } from '../../../src/agent/loop/mesh/envoy-poller.ts';
 import {
   createStatusPollers,
   type StatusPollerDependencies,
   type StatusPollers,
-} from '../../src/agent/pollers.ts';
-import { convertSrvrToStatus } from '../../src/collectors/zookeeper/srvr.ts';
+} from '../../../src/agent/loop/pollers.ts';
+import { toMemberReport } from '../../../src/agent/quorum/ensemble/view.ts';
+import { detectIsolationFromPeerTimeouts } from '../../../src/agent/quorum/local/isolation.ts';
 import type {
   EnvoyResponse,
   PeerResponse,
   QueryableMember,
   ServingSrvrResponse,
   SrvrResponse,
-} from '../../src/model/evidence.ts';
-import { toMemberReport } from '../../src/quorum/ensemble/view.ts';
-import { detectIsolationFromPeerTimeouts } from '../../src/quorum/local/isolation.ts';
+} from '../../../src/common/model/evidence.ts';
+import { convertSrvrToStatus } from '../../../src/systems/zookeeper/status/srvr.ts';
 import { createLeaderReport } from '../http/sample-report.ts';
 import { DEFAULT_ENVOY_PORT } from '../quorum/asked-evidence.ts';
 import { createFakeClock, createFakeSource, type FakeClock } from './fakes.ts';

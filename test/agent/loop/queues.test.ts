@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Socket } from '../../src/model/socket.ts';
-import { listens, member, PEERS, POD, row } from '../links/rows.ts';
-import { randomNumbers } from '../support/random.ts';
+import type { Socket } from '../../../src/common/model/socket.ts';
+import { randomNumbers } from '../../support/random.ts';
+import { listens, member, PEERS, POD, row } from '../connections/rows.ts';
 import { type AgentHarness, createAgentHarness } from './harness.ts';
 import { createFakeProcDirectory } from './pod.ts';
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { EnvoyPortConfig, EnvoyResponse } from '../../src/model/evidence.ts';
+import type { EnvoyPortConfig, EnvoyResponse } from '../../../src/common/model/evidence.ts';
 import { createEnvoyEvidence } from '../quorum/asked-evidence.ts';
 
 const WORKING_PORT: EnvoyPortConfig = {

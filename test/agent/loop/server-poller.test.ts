@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createServerPoller } from '../../src/agent/server-poller.ts';
+import { createServerPoller } from '../../../src/agent/loop/server-poller.ts';
 import {
   type CommitProgress,
   createServerStatus,
   type ServerStatus,
   type TrackedServerStatus,
-} from '../../src/model/server-status.ts';
+} from '../../../src/common/model/server-status.ts';
 import { createFakeClock } from './fakes.ts';
 
 /** Polls for `durationMs` of fake time, and returns the evidence after each poll. */

@@ -4,9 +4,9 @@ import {
   EMPTY_TRANSITION_HISTORY,
   MAX_RECENT_TRANSITIONS,
   recordHealthTransitions,
-} from '../../src/agent/transitions.ts';
-import type { Report } from '../../src/model/report.ts';
-import type { Transition } from '../../src/model/transition.ts';
+} from '../../../src/agent/loop/transitions.ts';
+import type { Report } from '../../../src/common/model/report.ts';
+import type { Transition } from '../../../src/common/model/transition.ts';
 import { createLeaderReport, createLookingReport } from '../http/sample-report.ts';
 
 /** Records reports one second apart and returns the transitions of each. */

@@ -6,12 +6,12 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import type { Socket, SocketTable } from '../../src/model/socket.ts';
-import { etcd } from '../../src/profiles/etcd.ts';
-import { redisCluster } from '../../src/profiles/redis-cluster.ts';
-import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import { withTcpInfo } from '../links/tcp-info.ts';
-import { CAPTURES } from '../support/captures.ts';
+import type { Socket, SocketTable } from '../../../src/common/model/socket.ts';
+import { etcd } from '../../../src/systems/etcd/profile.ts';
+import { redisCluster } from '../../../src/systems/redis-cluster/profile.ts';
+import { zookeeper } from '../../../src/systems/zookeeper/profile.ts';
+import { CAPTURES } from '../../support/captures.ts';
+import { withTcpInfo } from '../connections/tcp-info.ts';
 import { listByAddress, listCodes, readCapturedTable, scanOnce, startScans } from './scans.ts';
 
 const FOLDER = join(CAPTURES, 'ambient');

@@ -1,4 +1,3 @@
-import { convertSrvrToStatus } from '../../src/collectors/zookeeper/srvr.ts';
 import type {
   EnvoyPortConfig,
   EnvoyResponse,
@@ -11,9 +10,10 @@ import type {
   QueryResults,
   ServingSrvrResponse,
   SrvrResponse,
-} from '../../src/model/evidence.ts';
-import { recordServerStatus } from '../../src/model/server-status.ts';
-import { PEERS } from '../links/rows.ts';
+} from '../../../src/common/model/evidence.ts';
+import { recordServerStatus } from '../../../src/common/model/server-status.ts';
+import { convertSrvrToStatus } from '../../../src/systems/zookeeper/status/srvr.ts';
+import { PEERS } from '../connections/rows.ts';
 
 export const SERVING: ServingSrvrResponse = {
   kind: 'serving',

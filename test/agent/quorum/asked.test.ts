@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { PeerQueryHistory } from '../../src/model/evidence.ts';
-import { createMemberReport } from '../../src/model/member-report.ts';
-import type { Report } from '../../src/model/report.ts';
-import { istioSidecar, member, POD, PROXY, row } from '../links/rows.ts';
+import type { PeerQueryHistory } from '../../../src/common/model/evidence.ts';
+import { createMemberReport } from '../../../src/common/model/member-report.ts';
+import type { Report } from '../../../src/common/model/report.ts';
+import { istioSidecar, member, POD, PROXY, row } from '../connections/rows.ts';
 import { answered } from '../report/captured-ensemble.ts';
 import { peers, SERVING, silent, srvr } from './asked-evidence.ts';
 import {

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { CAPTURES } from '../support/captures.ts';
+import { CAPTURES } from '../../support/captures.ts';
 import { scanCapture } from './scans.ts';
 
 const MEMBERS = ['10.96.8.10', '10.96.6.11', '10.96.7.10'];
 
 const expectations = readFileSync(
-  new URL('../fixtures/zookeeper/expect.tsv', import.meta.url),
+  new URL('../../fixtures/zookeeper/expect.tsv', import.meta.url),
   'utf8',
 )
   .trim()

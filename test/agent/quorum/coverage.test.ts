@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Report } from '../../src/model/report.ts';
+import type { Report } from '../../../src/common/model/report.ts';
 import type {
   FullyScannedPorts,
   Socket,
   SocketScanCompleteness,
   SocketTable,
-} from '../../src/model/socket.ts';
-import { etcd } from '../../src/profiles/etcd.ts';
-import { buildTable, listens, PEERS, POD, row } from '../links/rows.ts';
+} from '../../../src/common/model/socket.ts';
+import { etcd } from '../../../src/systems/etcd/profile.ts';
+import { buildTable, listens, PEERS, POD, row } from '../connections/rows.ts';
 import { listByAddress, listCodes, type ONE_SHOT, scanOnce } from './scans.ts';
 import { LEADER, LEARNER, LOOKING, PEER } from './zookeeper-rows.ts';
 

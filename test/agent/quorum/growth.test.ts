@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { PROFILES } from '../../src/profiles/index.ts';
-import { createEvaluator, findExcessGrowth } from '../hostile/evaluation.ts';
-import { SOCKET_FLOODS, type SocketFlood } from '../hostile/socket-floods.ts';
+import { PROFILES } from '../../../src/systems/index.ts';
+import { createEvaluator, findExcessGrowth } from '../../extended/hostile/evaluation.ts';
+import { SOCKET_FLOODS, type SocketFlood } from '../../extended/hostile/socket-floods.ts';
 
 function createManySockets(name: string): SocketFlood {
   const found = SOCKET_FLOODS.find((one) => one.name === name);

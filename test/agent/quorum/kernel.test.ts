@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { detectKernel } from '../../src/model/socket.ts';
+import { detectKernel } from '../../../src/common/model/socket.ts';
 import { listCodes, scanOnce } from './scans.ts';
 import { LEARNER } from './zookeeper-rows.ts';
 

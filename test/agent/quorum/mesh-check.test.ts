@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { blocksStop, toCheckResult } from '../../src/model/stop-checks.ts';
-import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import { checkProxyConfiguration } from '../../src/quorum/stop/mesh-check.ts';
-import { queryRecordedPath } from '../collectors/envoy/recorded-paths.ts';
+import { blocksStop, toCheckResult } from '../../../src/common/model/stop-checks.ts';
+import { checkProxyConfiguration } from '../../../src/hold/checks/mesh-check.ts';
+import { zookeeper } from '../../../src/systems/zookeeper/profile.ts';
+import { queryRecordedPath } from '../evidence/mesh/recorded-paths.ts';
 
 // A mistake that affects both ports alike passes here if there is a test connection, which then fails.
 for (const [recording, withTest, withoutTest] of [

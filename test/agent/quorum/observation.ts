@@ -1,11 +1,11 @@
-import { NO_QUERY_RESULTS, type QueryResults } from '../../src/model/evidence.ts';
-import type { DnsAnswer } from '../../src/model/names.ts';
-import type { Observation } from '../../src/model/observation.ts';
-import type { Profile } from '../../src/model/profile.ts';
-import type { KernelTcpCounters } from '../../src/model/report.ts';
-import type { Socket, SocketTable } from '../../src/model/socket.ts';
-import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import { buildTable, POD } from '../links/rows.ts';
+import { NO_QUERY_RESULTS, type QueryResults } from '../../../src/common/model/evidence.ts';
+import type { DnsAnswer } from '../../../src/common/model/names.ts';
+import type { Observation } from '../../../src/common/model/observation.ts';
+import type { Profile } from '../../../src/common/model/profile.ts';
+import type { KernelTcpCounters } from '../../../src/common/model/report.ts';
+import type { Socket, SocketTable } from '../../../src/common/model/socket.ts';
+import { zookeeper } from '../../../src/systems/zookeeper/profile.ts';
+import { buildTable, POD } from '../connections/rows.ts';
 
 /** The fields of an observation that a test can override. */
 export interface ObservationOverrides extends Partial<Omit<Observation, 'asked'>> {

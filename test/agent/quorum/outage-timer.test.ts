@@ -1,7 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { IDLE_OUTAGE_TIMER, isOutage, updateOutageTimer } from '../../src/quorum/outage-timer.ts';
+import {
+  IDLE_OUTAGE_TIMER,
+  isOutage,
+  updateOutageTimer,
+} from '../../../src/agent/quorum/outage-timer.ts';
 
 /** Plays periods that alternate between failing and working, and lists the seconds at which the result changes. */
 function listChanges(

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { NO_OUTAGES, recordConditions } from '../../src/quorum/outages.ts';
+import { NO_OUTAGES, recordConditions } from '../../../src/agent/quorum/outages.ts';
 
 type Phase = readonly ['lost' | 'blocked' | 'working', seconds: number];
 

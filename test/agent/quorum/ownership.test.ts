@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Report } from '../../src/model/report.ts';
-import type { Socket } from '../../src/model/socket.ts';
-import { kafkaKraft } from '../../src/profiles/kafka-kraft.ts';
-import { rabbitmq } from '../../src/profiles/rabbitmq.ts';
-import { APP, istioSidecar, listens, member, PEERS, POD, PROXY, row } from '../links/rows.ts';
+import type { Report } from '../../../src/common/model/report.ts';
+import type { Socket } from '../../../src/common/model/socket.ts';
+import { kafkaKraft } from '../../../src/systems/kafka-kraft/profile.ts';
+import { rabbitmq } from '../../../src/systems/rabbitmq/profile.ts';
+import { APP, istioSidecar, listens, member, PEERS, POD, PROXY, row } from '../connections/rows.ts';
 import { listByAddress, listCodes, scanOnce, startScans } from './scans.ts';
 import { LEADER, LEARNER, LOOKING } from './zookeeper-rows.ts';
 

@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { buildSocketPriorityFilter, STATE_BEFORE_FIRST_SCAN } from '../../src/quorum/state.ts';
+import {
+  buildSocketPriorityFilter,
+  STATE_BEFORE_FIRST_SCAN,
+} from '../../../src/agent/quorum/state.ts';
 import { published } from './observation.ts';
 import { listByName } from './scans.ts';
 

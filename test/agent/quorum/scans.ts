@@ -1,16 +1,22 @@
-import { MESH_DETECTION_PORTS, MESH_REDIRECT_PORTS } from '../../src/links/mesh.ts';
-import { UNKNOWN_POD } from '../../src/model/names.ts';
-import type { Profile } from '../../src/model/profile.ts';
-import type { Finding, Report } from '../../src/model/report.ts';
-import type { Ensemble, EvaluationSettings } from '../../src/model/settings.ts';
-import type { Socket, SocketTable } from '../../src/model/socket.ts';
-import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import { STATE_BEFORE_FIRST_SCAN, type StateBetweenScans } from '../../src/quorum/state.ts';
-import { assessMemberHealth, type MemberHealthAssessment } from '../../src/report/assess.ts';
-import { readKernelTcpCounters, readProcSocketTables } from '../../src/sockets/proc.ts';
-import { groupPortsByPurpose } from '../../src/sockets/table.ts';
-import { createCpuMeter } from '../../src/sockets/timing.ts';
-import { PEERS, POD } from '../links/rows.ts';
+import { MESH_DETECTION_PORTS, MESH_REDIRECT_PORTS } from '../../../src/agent/connections/mesh.ts';
+import {
+  STATE_BEFORE_FIRST_SCAN,
+  type StateBetweenScans,
+} from '../../../src/agent/quorum/state.ts';
+import {
+  assessMemberHealth,
+  type MemberHealthAssessment,
+} from '../../../src/agent/report/assess.ts';
+import { readKernelTcpCounters, readProcSocketTables } from '../../../src/agent/sockets/proc.ts';
+import { groupPortsByPurpose } from '../../../src/agent/sockets/table.ts';
+import { createCpuMeter } from '../../../src/agent/sockets/timing.ts';
+import { UNKNOWN_POD } from '../../../src/common/model/names.ts';
+import type { Profile } from '../../../src/common/model/profile.ts';
+import type { Finding, Report } from '../../../src/common/model/report.ts';
+import type { Ensemble, EvaluationSettings } from '../../../src/common/model/settings.ts';
+import type { Socket, SocketTable } from '../../../src/common/model/socket.ts';
+import { zookeeper } from '../../../src/systems/zookeeper/profile.ts';
+import { PEERS, POD } from '../connections/rows.ts';
 import { type ObservationOverrides, observe } from './observation.ts';
 
 /** Lists members by address. A leading `*` marks an observer. */

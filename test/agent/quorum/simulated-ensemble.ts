@@ -1,22 +1,22 @@
 import assert from 'node:assert/strict';
-import { collectStopEvidence } from '../../src/agent/stop/stop-evidence.ts';
-import { parsePeerReportResponse } from '../../src/collectors/peer-report.ts';
-import type { EnsembleView } from '../../src/model/ensemble.ts';
-import { NO_QUERY_RESULTS, type PeerResponse } from '../../src/model/evidence.ts';
-import { getQuorumPort, type Profile } from '../../src/model/profile.ts';
-import type { Report } from '../../src/model/report.ts';
-import { createServerStatus, recordServerStatus } from '../../src/model/server-status.ts';
-import type { Socket } from '../../src/model/socket.ts';
-import type { DigestGap } from '../../src/model/vocabulary.ts';
-import { redisSentinel } from '../../src/profiles/redis-sentinel.ts';
-import { zookeeper } from '../../src/profiles/zookeeper.ts';
+import { parsePeerReportResponse } from '../../../src/agent/evidence/peers/peer-report.ts';
 import {
   type ClusterQuorumState,
   computeClusterQuorumState,
-} from '../../src/quorum/ensemble/quorum-model.ts';
-import { buildEnsembleView } from '../../src/quorum/ensemble/view.ts';
-import type { StopEvidence } from '../../src/quorum/stop/stop-facts.ts';
-import { listens, member, row, unanswered } from '../links/rows.ts';
+} from '../../../src/agent/quorum/ensemble/quorum-model.ts';
+import { buildEnsembleView } from '../../../src/agent/quorum/ensemble/view.ts';
+import type { EnsembleView } from '../../../src/common/model/ensemble.ts';
+import { NO_QUERY_RESULTS, type PeerResponse } from '../../../src/common/model/evidence.ts';
+import { getQuorumPort, type Profile } from '../../../src/common/model/profile.ts';
+import type { Report } from '../../../src/common/model/report.ts';
+import { createServerStatus, recordServerStatus } from '../../../src/common/model/server-status.ts';
+import type { Socket } from '../../../src/common/model/socket.ts';
+import type { DigestGap } from '../../../src/common/model/vocabulary.ts';
+import type { StopEvidence } from '../../../src/hold/checks/stop-facts.ts';
+import { collectStopEvidence } from '../../../src/hold/stop-evidence.ts';
+import { redisSentinel } from '../../../src/systems/redis-sentinel/profile.ts';
+import { zookeeper } from '../../../src/systems/zookeeper/profile.ts';
+import { listens, member, row, unanswered } from '../connections/rows.ts';
 import { peers } from './asked-evidence.ts';
 import { listByAddress, scanOnce } from './scans.ts';
 

@@ -1,5 +1,5 @@
-import type { Socket } from '../../src/model/socket.ts';
-import { listens, member, PEERS, POD, PROXY, row } from '../links/rows.ts';
+import type { Socket } from '../../../src/common/model/socket.ts';
+import { listens, member, PEERS, POD, PROXY, row } from '../connections/rows.ts';
 
 export const [PEER, OTHER] = PEERS;
 

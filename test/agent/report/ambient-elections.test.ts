@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { parseMembersFile } from '../../src/collectors/zookeeper/parse-members-file.ts';
-import { zookeeper } from '../../src/profiles/zookeeper.ts';
+import { parseMembersFile } from '../../../src/systems/zookeeper/members/parse-members-file.ts';
+import { zookeeper } from '../../../src/systems/zookeeper/profile.ts';
+import { CAPTURES } from '../../support/captures.ts';
 import { listCodes, readCapturedTable, scanOnce } from '../quorum/scans.ts';
-import { CAPTURES } from '../support/captures.ts';
 
 async function scanMembers(state: string, setting = '', unreadBytes = 0) {
   const folder = join(CAPTURES, 'ambient', state);

@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createServerStatus, recordServerStatus } from '../../src/model/server-status.ts';
-import { FINDING_CODES } from '../../src/problems/findings.ts';
-import { OUTAGE_REASONS } from '../../src/problems/outage-reasons.ts';
-import { SERVER_REFUSALS } from '../../src/problems/write-effects.ts';
-import { etcd } from '../../src/profiles/etcd.ts';
-import { redisCluster } from '../../src/profiles/redis-cluster.ts';
-import { redisSentinel } from '../../src/profiles/redis-sentinel.ts';
-import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import { markReportStale } from '../../src/report/failed-scan.ts';
-import { listens, member } from '../links/rows.ts';
+import { markReportStale } from '../../../src/agent/report/failed-scan.ts';
+import { createServerStatus, recordServerStatus } from '../../../src/common/model/server-status.ts';
+import { FINDING_CODES } from '../../../src/common/problems/findings.ts';
+import { OUTAGE_REASONS } from '../../../src/common/problems/outage-reasons.ts';
+import { SERVER_REFUSALS } from '../../../src/common/problems/write-effects.ts';
+import { etcd } from '../../../src/systems/etcd/profile.ts';
+import { redisCluster } from '../../../src/systems/redis-cluster/profile.ts';
+import { redisSentinel } from '../../../src/systems/redis-sentinel/profile.ts';
+import { zookeeper } from '../../../src/systems/zookeeper/profile.ts';
+import { listens, member } from '../connections/rows.ts';
 import { listByAddress, listCodes, scanOnce, startScans } from '../quorum/scans.ts';
 import { LEADER, LEARNER } from '../quorum/zookeeper-rows.ts';
 import {

@@ -1,19 +1,19 @@
-import {
-  buildEnsembleStatusDocument,
-  type EnsembleStatusDocument,
-  type EnsembleTopology,
-} from '../../src/model/ensemble.ts';
-import type { PeerResponse } from '../../src/model/evidence.ts';
-import type { Report } from '../../src/model/report.ts';
-import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import { summarizeEnsembleHealth } from '../../src/quorum/ensemble/summary.ts';
+import { summarizeEnsembleHealth } from '../../../src/agent/quorum/ensemble/summary.ts';
 import {
   buildEnsembleView,
   type EnsembleViewInput,
   toMemberReport,
-} from '../../src/quorum/ensemble/view.ts';
+} from '../../../src/agent/quorum/ensemble/view.ts';
+import {
+  buildEnsembleStatusDocument,
+  type EnsembleStatusDocument,
+  type EnsembleTopology,
+} from '../../../src/common/model/ensemble.ts';
+import type { PeerResponse } from '../../../src/common/model/evidence.ts';
+import type { Report } from '../../../src/common/model/report.ts';
+import { zookeeper } from '../../../src/systems/zookeeper/profile.ts';
+import { CAPTURES } from '../../support/captures.ts';
 import { scanCapture } from '../quorum/scans.ts';
-import { CAPTURES } from '../support/captures.ts';
 
 /** Addresses of the captured pods, by their number. */
 export const PODS = ['10.96.8.10', '10.96.6.11', '10.96.7.10'] as const;

@@ -1,20 +1,23 @@
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { test } from 'node:test';
-import type { EnvoyPortConfig, LoopbackForwardingCause } from '../../src/model/evidence.ts';
-import { NO_QUERY_RESULTS } from '../../src/model/evidence.ts';
-import type { Profile } from '../../src/model/profile.ts';
-import type { Report } from '../../src/model/report.ts';
-import { createServerStatus, type ServerStatus } from '../../src/model/server-status.ts';
-import type { Socket, TcpInfo } from '../../src/model/socket.ts';
-import type { PeerReachabilityState } from '../../src/model/vocabulary.ts';
-import { FINDING_CODES, type FindingCode } from '../../src/problems/findings.ts';
-import { elasticsearch } from '../../src/profiles/elasticsearch.ts';
-import { etcd } from '../../src/profiles/etcd.ts';
-import { redisCluster } from '../../src/profiles/redis-cluster.ts';
-import { redisSentinel } from '../../src/profiles/redis-sentinel.ts';
-import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import { describeProxy } from '../agent/sample-proxy.ts';
+import type {
+  EnvoyPortConfig,
+  LoopbackForwardingCause,
+} from '../../../src/common/model/evidence.ts';
+import { NO_QUERY_RESULTS } from '../../../src/common/model/evidence.ts';
+import type { Profile } from '../../../src/common/model/profile.ts';
+import type { Report } from '../../../src/common/model/report.ts';
+import { createServerStatus, type ServerStatus } from '../../../src/common/model/server-status.ts';
+import type { Socket, TcpInfo } from '../../../src/common/model/socket.ts';
+import type { PeerReachabilityState } from '../../../src/common/model/vocabulary.ts';
+import { FINDING_CODES, type FindingCode } from '../../../src/common/problems/findings.ts';
+import { elasticsearch } from '../../../src/systems/elasticsearch/profile.ts';
+import { etcd } from '../../../src/systems/etcd/profile.ts';
+import { redisCluster } from '../../../src/systems/redis-cluster/profile.ts';
+import { redisSentinel } from '../../../src/systems/redis-sentinel/profile.ts';
+import { zookeeper } from '../../../src/systems/zookeeper/profile.ts';
+import { CAPTURES } from '../../support/captures.ts';
 import {
   buildTable,
   istioSidecar,
@@ -25,8 +28,9 @@ import {
   PROXY,
   row,
   unanswered,
-} from '../links/rows.ts';
-import { withTcpInfo } from '../links/tcp-info.ts';
+} from '../connections/rows.ts';
+import { withTcpInfo } from '../connections/tcp-info.ts';
+import { describeProxy } from '../loop/sample-proxy.ts';
 import {
   admin,
   createEnvoyEvidence,
@@ -60,7 +64,6 @@ import {
   PROXIED_LEARNER,
   passthroughClients,
 } from '../quorum/zookeeper-rows.ts';
-import { CAPTURES } from '../support/captures.ts';
 import { answered, capturedReports, PODS } from './captured-ensemble.ts';
 import { scanUntilHeartbeatsEnd } from './coordinator-scans.ts';
 import { parseCapturedTable, readIstioCaptures } from './istio-captures.ts';

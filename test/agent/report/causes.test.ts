@@ -1,12 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { EMPTY_TRANSITION_HISTORY, recordHealthTransitions } from '../../src/agent/transitions.ts';
-import type { Report } from '../../src/model/report.ts';
-import { createServerStatus, type ServerStatus } from '../../src/model/server-status.ts';
-import type { Socket } from '../../src/model/socket.ts';
-import { groupFindingsByCause } from '../../src/problems/finding-groups.ts';
-import { etcd } from '../../src/profiles/etcd.ts';
+import {
+  EMPTY_TRANSITION_HISTORY,
+  recordHealthTransitions,
+} from '../../../src/agent/loop/transitions.ts';
+import type { Report } from '../../../src/common/model/report.ts';
+import { createServerStatus, type ServerStatus } from '../../../src/common/model/server-status.ts';
+import type { Socket } from '../../../src/common/model/socket.ts';
+import { groupFindingsByCause } from '../../../src/common/problems/finding-groups.ts';
+import { etcd } from '../../../src/systems/etcd/profile.ts';
 import {
   APP,
   buildTable,
@@ -17,8 +20,8 @@ import {
   POD,
   row,
   unanswered,
-} from '../links/rows.ts';
-import { withTcpInfo } from '../links/tcp-info.ts';
+} from '../connections/rows.ts';
+import { withTcpInfo } from '../connections/tcp-info.ts';
 import { peers, silent } from '../quorum/asked-evidence.ts';
 import {
   AGENT,

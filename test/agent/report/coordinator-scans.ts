@@ -1,6 +1,6 @@
-import type { Report } from '../../src/model/report.ts';
-import { nifi } from '../../src/profiles/nifi.ts';
-import { listens, orphan, PEERS, POD, row } from '../links/rows.ts';
+import type { Report } from '../../../src/common/model/report.ts';
+import { nifi } from '../../../src/systems/nifi/profile.ts';
+import { listens, orphan, PEERS, POD, row } from '../connections/rows.ts';
 import { peers, silent } from '../quorum/asked-evidence.ts';
 import { listByAddress, startScans } from '../quorum/scans.ts';
 import { answered } from './captured-ensemble.ts';

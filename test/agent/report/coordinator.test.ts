@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createServerStatus } from '../../src/model/server-status.ts';
-import { queryStatus, serveTcp } from '../collectors/server/fake-servers.ts';
-import { listens } from '../links/rows.ts';
+import { createServerStatus } from '../../../src/common/model/server-status.ts';
+import { listens } from '../connections/rows.ts';
+import { queryStatus, serveTcp } from '../evidence/server/fake-servers.ts';
 import { peers, silent } from '../quorum/asked-evidence.ts';
 import { published } from '../quorum/observation.ts';
 import { getLastReport, listByName, listCodes, repeatScan } from '../quorum/scans.ts';

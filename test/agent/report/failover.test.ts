@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createServerStatus } from '../../src/model/server-status.ts';
-import { etcd } from '../../src/profiles/etcd.ts';
-import { redisSentinel } from '../../src/profiles/redis-sentinel.ts';
-import { listens } from '../links/rows.ts';
+import { createServerStatus } from '../../../src/common/model/server-status.ts';
+import { etcd } from '../../../src/systems/etcd/profile.ts';
+import { redisSentinel } from '../../../src/systems/redis-sentinel/profile.ts';
+import { listens } from '../connections/rows.ts';
 import { getFinding, listCodes, scanOnce } from '../quorum/scans.ts';
 import { REPLICA, serve, serveFailover, startEnsemble } from './running-ensemble.ts';
 

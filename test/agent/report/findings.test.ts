@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Report } from '../../src/model/report.ts';
-import type { Socket } from '../../src/model/socket.ts';
-import { FINDING_CODES } from '../../src/problems/findings.ts';
+import type { Report } from '../../../src/common/model/report.ts';
+import type { Socket } from '../../../src/common/model/socket.ts';
+import { FINDING_CODES } from '../../../src/common/problems/findings.ts';
 import {
   APP,
   istioSidecar,
@@ -14,7 +14,7 @@ import {
   PROXY,
   row,
   unanswered,
-} from '../links/rows.ts';
+} from '../connections/rows.ts';
 import { counters, published } from '../quorum/observation.ts';
 import {
   createSizedEnsemble,

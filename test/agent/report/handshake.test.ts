@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import type { Report } from '../../src/model/report.ts';
-import type { ShortLivedConnection, Socket } from '../../src/model/socket.ts';
-import { etcd } from '../../src/profiles/etcd.ts';
-import { buildTable, istioSidecar, listens, member, PEERS, POD, row } from '../links/rows.ts';
+import type { Report } from '../../../src/common/model/report.ts';
+import type { ShortLivedConnection, Socket } from '../../../src/common/model/socket.ts';
+import { etcd } from '../../../src/systems/etcd/profile.ts';
+import { buildTable, istioSidecar, listens, member, PEERS, POD, row } from '../connections/rows.ts';
 import { listCodes, startScans } from '../quorum/scans.ts';
 
 const [PEER, OTHER] = PEERS;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { redisSentinel } from '../../src/profiles/redis-sentinel.ts';
-import { writeProcFolder } from '../cli/rollout/fake-rollout.ts';
+import { redisSentinel } from '../../../src/systems/redis-sentinel/profile.ts';
+import { writeProcFolder } from '../../cli/rollout/fake-rollout.ts';
 import { listByAddress, listCodes, scanCapture } from '../quorum/scans.ts';
 import { fileText } from '../sockets/kernel-text.ts';
 

@@ -1,22 +1,22 @@
 import { readdirSync, readFileSync } from 'node:fs';
-import { PROXY_REQUEST_LIMITS } from '../../src/collectors/bounded.ts';
-import { queryEnvoy } from '../../src/collectors/envoy/admin.ts';
-import { MESH_DETECTION_PORTS, MESH_REDIRECT_PORTS } from '../../src/links/mesh.ts';
-import { listPeerPorts } from '../../src/model/profile.ts';
-import type { SocketTable } from '../../src/model/socket.ts';
-import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import { createProcNetTcpParser } from '../../src/sockets/proc.ts';
-import { groupPortsByPurpose } from '../../src/sockets/table.ts';
+import { MESH_DETECTION_PORTS, MESH_REDIRECT_PORTS } from '../../../src/agent/connections/mesh.ts';
+import { queryEnvoy } from '../../../src/agent/evidence/mesh/admin.ts';
+import { createProcNetTcpParser } from '../../../src/agent/sockets/proc.ts';
+import { groupPortsByPurpose } from '../../../src/agent/sockets/table.ts';
+import { PROXY_REQUEST_LIMITS } from '../../../src/common/io/bounded.ts';
+import { listPeerPorts } from '../../../src/common/model/profile.ts';
+import type { SocketTable } from '../../../src/common/model/socket.ts';
+import { zookeeper } from '../../../src/systems/zookeeper/profile.ts';
 import {
   type FakeAdminResponses,
   startFakeAdmin,
   type TestCleanup,
-} from '../collectors/envoy/fake-admin.ts';
+} from '../evidence/mesh/fake-admin.ts';
 
 export type { TestCleanup };
 
 /** Socket tables and Envoy admin responses of three ZooKeeper members in Istio 1.31. */
-const FIXTURES = new URL('../fixtures/istio/', import.meta.url);
+const FIXTURES = new URL('../../fixtures/istio/', import.meta.url);
 
 export const SITUATIONS: readonly string[] = readdirSync(FIXTURES).map((file) =>
   file.replace('.json', ''),

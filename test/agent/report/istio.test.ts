@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Report } from '../../src/model/report.ts';
+import type { Report } from '../../../src/common/model/report.ts';
 import { peers, silent } from '../quorum/asked-evidence.ts';
 import { counters } from '../quorum/observation.ts';
 import { getFinding, listByAddress, listCodes, scanOnce, startScans } from '../quorum/scans.ts';

@@ -1,12 +1,12 @@
 /** A cause lasts as long as its outage, and no longer. The histories follow outages of real ZooKeeper servers. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { DnsAnswer } from '../../src/model/names.ts';
-import type { EvaluationSettings } from '../../src/model/settings.ts';
-import type { ShortLivedConnection, Socket } from '../../src/model/socket.ts';
-import { listOwnNames } from '../../src/quorum/members/own-names.ts';
-import { buildTable, member, POD, row, unanswered } from '../links/rows.ts';
-import { withTcpInfo } from '../links/tcp-info.ts';
+import { listOwnNames } from '../../../src/agent/quorum/members/own-names.ts';
+import type { DnsAnswer } from '../../../src/common/model/names.ts';
+import type { EvaluationSettings } from '../../../src/common/model/settings.ts';
+import type { ShortLivedConnection, Socket } from '../../../src/common/model/socket.ts';
+import { buildTable, member, POD, row, unanswered } from '../connections/rows.ts';
+import { withTcpInfo } from '../connections/tcp-info.ts';
 import { listByName, listCodes, startScans } from '../quorum/scans.ts';
 import { LEADER, LEARNER, LOOKING, OTHER, PEER } from '../quorum/zookeeper-rows.ts';
 

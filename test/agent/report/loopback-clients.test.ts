@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Profile } from '../../src/model/profile.ts';
-import { createServerStatus, type ServerStatus } from '../../src/model/server-status.ts';
-import type { Socket } from '../../src/model/socket.ts';
-import { redisSentinel } from '../../src/profiles/redis-sentinel.ts';
-import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import { listens, PEERS, POD, row } from '../links/rows.ts';
+import type { Profile } from '../../../src/common/model/profile.ts';
+import { createServerStatus, type ServerStatus } from '../../../src/common/model/server-status.ts';
+import type { Socket } from '../../../src/common/model/socket.ts';
+import { redisSentinel } from '../../../src/systems/redis-sentinel/profile.ts';
+import { zookeeper } from '../../../src/systems/zookeeper/profile.ts';
+import { listens, PEERS, POD, row } from '../connections/rows.ts';
 import { getFinding, scanOnce } from '../quorum/scans.ts';
 
 const FOLLOWER = [

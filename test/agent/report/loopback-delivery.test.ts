@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { EnvoyPortConfig } from '../../src/model/evidence.ts';
-import type { Report } from '../../src/model/report.ts';
-import type { Socket } from '../../src/model/socket.ts';
-import { explainUnreachableSidecars } from '../../src/report/findings/peer-sidecars.ts';
-import { istioSidecar, listens, POD, PROXY, row } from '../links/rows.ts';
+import { explainUnreachableSidecars } from '../../../src/agent/report/findings/peer-sidecars.ts';
+import type { EnvoyPortConfig } from '../../../src/common/model/evidence.ts';
+import type { Report } from '../../../src/common/model/report.ts';
+import type { Socket } from '../../../src/common/model/socket.ts';
+import { istioSidecar, listens, POD, PROXY, row } from '../connections/rows.ts';
 import { admin, createEnvoyEvidence, DEFAULT_ENVOY_PORT } from '../quorum/asked-evidence.ts';
 import { counters } from '../quorum/observation.ts';
 import { getFinding, getLastReport, ONE_SHOT, repeatScan, type Step } from '../quorum/scans.ts';

@@ -1,17 +1,17 @@
 /** Tests what the members' DNS answers add to the findings, beside the faults that look alike. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { PeerResponse } from '../../src/model/evidence.ts';
-import type { DnsAnswer } from '../../src/model/names.ts';
-import type { Report } from '../../src/model/report.ts';
-import type { EvaluationSettings } from '../../src/model/settings.ts';
-import type { Socket } from '../../src/model/socket.ts';
-import { groupFindingsByCause } from '../../src/problems/finding-groups.ts';
-import { cassandra } from '../../src/profiles/cassandra.ts';
-import { etcd } from '../../src/profiles/etcd.ts';
-import { redisCluster } from '../../src/profiles/redis-cluster.ts';
-import { redisSentinel } from '../../src/profiles/redis-sentinel.ts';
-import { APP, listens, member, PEERS, POD, row, unanswered } from '../links/rows.ts';
+import type { PeerResponse } from '../../../src/common/model/evidence.ts';
+import type { DnsAnswer } from '../../../src/common/model/names.ts';
+import type { Report } from '../../../src/common/model/report.ts';
+import type { EvaluationSettings } from '../../../src/common/model/settings.ts';
+import type { Socket } from '../../../src/common/model/socket.ts';
+import { groupFindingsByCause } from '../../../src/common/problems/finding-groups.ts';
+import { cassandra } from '../../../src/systems/cassandra/profile.ts';
+import { etcd } from '../../../src/systems/etcd/profile.ts';
+import { redisCluster } from '../../../src/systems/redis-cluster/profile.ts';
+import { redisSentinel } from '../../../src/systems/redis-sentinel/profile.ts';
+import { APP, listens, member, PEERS, POD, row, unanswered } from '../connections/rows.ts';
 import { silent } from '../quorum/asked-evidence.ts';
 import { getCheckStatus, getFinding, listByName, listCodes, startScans } from '../quorum/scans.ts';
 

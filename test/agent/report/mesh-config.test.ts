@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { EnvoyPortConfig } from '../../src/model/evidence.ts';
-import type { Report } from '../../src/model/report.ts';
-import type { Socket } from '../../src/model/socket.ts';
-import { etcd } from '../../src/profiles/etcd.ts';
-import { PERMISSIVE, queryRecordedPath } from '../collectors/envoy/recorded-paths.ts';
-import { istioSidecar, listens, POD, PROXY, row } from '../links/rows.ts';
+import type { EnvoyPortConfig } from '../../../src/common/model/evidence.ts';
+import type { Report } from '../../../src/common/model/report.ts';
+import type { Socket } from '../../../src/common/model/socket.ts';
+import { etcd } from '../../../src/systems/etcd/profile.ts';
+import { istioSidecar, listens, POD, PROXY, row } from '../connections/rows.ts';
+import { PERMISSIVE, queryRecordedPath } from '../evidence/mesh/recorded-paths.ts';
 import { admin, createEnvoyEvidence, DEFAULT_ENVOY_PORT } from '../quorum/asked-evidence.ts';
 import {
   getFinding,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { etcd } from '../../src/profiles/etcd.ts';
-import { istioSidecar } from '../links/rows.ts';
+import { etcd } from '../../../src/systems/etcd/profile.ts';
+import { istioSidecar } from '../connections/rows.ts';
 import { denyPeerPort } from '../quorum/asked-evidence.ts';
 import { getFinding, getLastReport, listCodes, repeatScan, scanOnce } from '../quorum/scans.ts';
 import { LEADER, LEARNER, LOOKING, PROXIED_LEARNER } from '../quorum/zookeeper-rows.ts';

@@ -1,15 +1,15 @@
 /** Tests the sidecar that starts after the pods have moved, and so knows none of their earlier addresses. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseReplication } from '../../src/collectors/redis/replication.ts';
-import type { Profile } from '../../src/model/profile.ts';
-import type { Report } from '../../src/model/report.ts';
-import { createServerStatus, type ServerStatus } from '../../src/model/server-status.ts';
-import type { Socket } from '../../src/model/socket.ts';
-import { formatPrimaryFinding } from '../../src/problems/finding-groups.ts';
-import { redisCluster } from '../../src/profiles/redis-cluster.ts';
-import { redisSentinel } from '../../src/profiles/redis-sentinel.ts';
-import { APP, listens, PEERS, POD, row } from '../links/rows.ts';
+import type { Profile } from '../../../src/common/model/profile.ts';
+import type { Report } from '../../../src/common/model/report.ts';
+import { createServerStatus, type ServerStatus } from '../../../src/common/model/server-status.ts';
+import type { Socket } from '../../../src/common/model/socket.ts';
+import { formatPrimaryFinding } from '../../../src/common/problems/finding-groups.ts';
+import { redisCluster } from '../../../src/systems/redis-cluster/profile.ts';
+import { redisSentinel } from '../../../src/systems/redis-sentinel/profile.ts';
+import { parseReplication } from '../../../src/systems/shared/redis/status/replication.ts';
+import { APP, listens, PEERS, POD, row } from '../connections/rows.ts';
 import { published } from '../quorum/observation.ts';
 import { getFinding, listByName, listCodes, startScans } from '../quorum/scans.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Report } from '../../src/model/report.ts';
-import type { Socket, TcpInfo } from '../../src/model/socket.ts';
+import type { Report } from '../../../src/common/model/report.ts';
+import type { Socket, TcpInfo } from '../../../src/common/model/socket.ts';
 import {
   buildTable,
   istioSidecar,
@@ -11,8 +11,8 @@ import {
   PROXY,
   row,
   unanswered,
-} from '../links/rows.ts';
-import { withTcpInfo } from '../links/tcp-info.ts';
+} from '../connections/rows.ts';
+import { withTcpInfo } from '../connections/tcp-info.ts';
 import {
   createSizedEnsemble,
   getFinding,

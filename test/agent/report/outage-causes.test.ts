@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import type { Report } from '../../src/model/report.ts';
-import { BLOCKED_BY_SCRIPT, createServerStatus } from '../../src/model/server-status.ts';
-import { etcd } from '../../src/profiles/etcd.ts';
-import { redisCluster } from '../../src/profiles/redis-cluster.ts';
-import { redisSentinel } from '../../src/profiles/redis-sentinel.ts';
-import { zookeeper } from '../../src/profiles/zookeeper.ts';
+import type { Report } from '../../../src/common/model/report.ts';
+import { BLOCKED_BY_SCRIPT, createServerStatus } from '../../../src/common/model/server-status.ts';
+import { etcd } from '../../../src/systems/etcd/profile.ts';
+import { redisCluster } from '../../../src/systems/redis-cluster/profile.ts';
+import { redisSentinel } from '../../../src/systems/redis-sentinel/profile.ts';
+import { zookeeper } from '../../../src/systems/zookeeper/profile.ts';
 import { parseExposition } from '../http/metrics/parse.ts';
 import { createFakeView, createLeaderReport, WATCHED } from '../http/sample-report.ts';
 import { serve as serveHttp } from '../http/test-server.ts';

@@ -1,19 +1,19 @@
 /** Tests that the first finding uses what the local server has said, and where it listens. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Report } from '../../src/model/report.ts';
+import type { Report } from '../../../src/common/model/report.ts';
 import {
   createServerStatus,
   recordServerStatus,
   type ServerStatus,
   type TrackedServerStatus,
-} from '../../src/model/server-status.ts';
-import type { EvaluationSettings } from '../../src/model/settings.ts';
-import type { Socket } from '../../src/model/socket.ts';
-import { etcd } from '../../src/profiles/etcd.ts';
-import { redisCluster } from '../../src/profiles/redis-cluster.ts';
-import { redisSentinel } from '../../src/profiles/redis-sentinel.ts';
-import { APP, istioSidecar, listens, member, PEERS, POD, row } from '../links/rows.ts';
+} from '../../../src/common/model/server-status.ts';
+import type { EvaluationSettings } from '../../../src/common/model/settings.ts';
+import type { Socket } from '../../../src/common/model/socket.ts';
+import { etcd } from '../../../src/systems/etcd/profile.ts';
+import { redisCluster } from '../../../src/systems/redis-cluster/profile.ts';
+import { redisSentinel } from '../../../src/systems/redis-sentinel/profile.ts';
+import { APP, istioSidecar, listens, member, PEERS, POD, row } from '../connections/rows.ts';
 import { SERVING as SERVING_SRVR, srvr } from '../quorum/asked-evidence.ts';
 import { getFinding, listCodes, startScans } from '../quorum/scans.ts';
 import { ADDRESSES, serve, startEnsemble } from './running-ensemble.ts';

@@ -1,11 +1,19 @@
 /** The remedy for a lost quorum follows from what the sidecar knows about each peer. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { PeerResponse } from '../../src/model/evidence.ts';
-import type { Report } from '../../src/model/report.ts';
-import type { Socket } from '../../src/model/socket.ts';
-import { buildTable, istioSidecar, orphan, PEERS, POD, row, unanswered } from '../links/rows.ts';
-import { withTcpInfo } from '../links/tcp-info.ts';
+import type { PeerResponse } from '../../../src/common/model/evidence.ts';
+import type { Report } from '../../../src/common/model/report.ts';
+import type { Socket } from '../../../src/common/model/socket.ts';
+import {
+  buildTable,
+  istioSidecar,
+  orphan,
+  PEERS,
+  POD,
+  row,
+  unanswered,
+} from '../connections/rows.ts';
+import { withTcpInfo } from '../connections/tcp-info.ts';
 import { peers, silent } from '../quorum/asked-evidence.ts';
 import type { ObservationOverrides } from '../quorum/observation.ts';
 import {

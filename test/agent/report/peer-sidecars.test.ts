@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { PeerResponse } from '../../src/model/evidence.ts';
-import { createMemberReport } from '../../src/model/member-report.ts';
-import type { Socket } from '../../src/model/socket.ts';
-import { istioSidecar } from '../links/rows.ts';
+import type { PeerResponse } from '../../../src/common/model/evidence.ts';
+import { createMemberReport } from '../../../src/common/model/member-report.ts';
+import type { Socket } from '../../../src/common/model/socket.ts';
+import { istioSidecar } from '../connections/rows.ts';
 import { peers } from '../quorum/asked-evidence.ts';
 import { getFinding, getLastReport, listCodes, repeatScan } from '../quorum/scans.ts';
 import { LEARNER, LOOKING, OTHER, PEER } from '../quorum/zookeeper-rows.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Report } from '../../src/model/report.ts';
-import type { Socket } from '../../src/model/socket.ts';
-import { listens, member, PEERS, POD, row } from '../links/rows.ts';
+import type { Report } from '../../../src/common/model/report.ts';
+import type { Socket } from '../../../src/common/model/socket.ts';
+import { listens, member, PEERS, POD, row } from '../connections/rows.ts';
 import { listByAddress, scanOnce } from '../quorum/scans.ts';
 
 function countSockets({ ports }: Report, port: number): readonly (number | undefined)[] {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { APP, listens } from '../links/rows.ts';
+import { APP, listens } from '../connections/rows.ts';
 import { startScans } from '../quorum/scans.ts';
 import { LEARNER } from '../quorum/zookeeper-rows.ts';
 

@@ -1,11 +1,15 @@
 /** Checks the ranking over the whole catalogue of findings. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { FINDING_SENTENCES } from '../../src/problems/finding-sentences.ts';
-import { FINDING_CODES, type FindingCode, hasFindingTrait } from '../../src/problems/findings.ts';
-import { OUTAGE_SENTENCES } from '../../src/problems/outage-causes.ts';
-import type { FindingWithoutSeverity } from '../../src/report/findings/finding.ts';
-import { type RankingContext, rankFindings } from '../../src/report/findings/ranking.ts';
+import type { FindingWithoutSeverity } from '../../../src/agent/report/findings/finding.ts';
+import { type RankingContext, rankFindings } from '../../../src/agent/report/findings/ranking.ts';
+import { FINDING_SENTENCES } from '../../../src/common/problems/finding-sentences.ts';
+import {
+  FINDING_CODES,
+  type FindingCode,
+  hasFindingTrait,
+} from '../../../src/common/problems/findings.ts';
+import { OUTAGE_SENTENCES } from '../../../src/common/problems/outage-causes.ts';
 
 const OUT: RankingContext = {
   lacksConnections: true,

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Profile } from '../../src/model/profile.ts';
-import type { Check, Report } from '../../src/model/report.ts';
-import type { EvaluationSettings } from '../../src/model/settings.ts';
-import type { Socket } from '../../src/model/socket.ts';
-import { cassandra } from '../../src/profiles/cassandra.ts';
-import { nifi } from '../../src/profiles/nifi.ts';
-import { redisCluster } from '../../src/profiles/redis-cluster.ts';
-import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import { listens, PEERS, POD, row } from '../links/rows.ts';
+import type { Profile } from '../../../src/common/model/profile.ts';
+import type { Check, Report } from '../../../src/common/model/report.ts';
+import type { EvaluationSettings } from '../../../src/common/model/settings.ts';
+import type { Socket } from '../../../src/common/model/socket.ts';
+import { cassandra } from '../../../src/systems/cassandra/profile.ts';
+import { nifi } from '../../../src/systems/nifi/profile.ts';
+import { redisCluster } from '../../../src/systems/redis-cluster/profile.ts';
+import { zookeeper } from '../../../src/systems/zookeeper/profile.ts';
+import { listens, PEERS, POD, row } from '../connections/rows.ts';
 import { createSizedEnsemble, getFinding, listCodes, scanOnce } from '../quorum/scans.ts';
 
 const [FIRST, SECOND] = PEERS;

@@ -2,20 +2,20 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { readMemberReport } from '../../src/collectors/peer-report.ts';
-import { formatEnsembleTable } from '../../src/commands/shared/ensemble-table.ts';
-import type { EnsembleTopology, EnsembleView } from '../../src/model/ensemble.ts';
-import type { PeerResponse } from '../../src/model/evidence.ts';
-import type { Report } from '../../src/model/report.ts';
-import { zookeeper } from '../../src/profiles/zookeeper.ts';
+import { readMemberReport } from '../../../src/agent/evidence/peers/peer-report.ts';
 import {
   EMPTY_PEER_HISTORY,
   recordPeerResponse,
-} from '../../src/quorum/connections/reachability.ts';
-import { updatePeerReportTimestamps } from '../../src/quorum/ensemble/report-timing.ts';
-import { buildEnsembleView } from '../../src/quorum/ensemble/view.ts';
-import { detectIsolationFromPeerTimeouts } from '../../src/quorum/local/isolation.ts';
-import { detectEnsembleFindings } from '../../src/report/findings/ensemble.ts';
+} from '../../../src/agent/quorum/connections/reachability.ts';
+import { updatePeerReportTimestamps } from '../../../src/agent/quorum/ensemble/report-timing.ts';
+import { buildEnsembleView } from '../../../src/agent/quorum/ensemble/view.ts';
+import { detectIsolationFromPeerTimeouts } from '../../../src/agent/quorum/local/isolation.ts';
+import { detectEnsembleFindings } from '../../../src/agent/report/findings/ensemble.ts';
+import { formatEnsembleTable } from '../../../src/cli/shared/ensemble-table.ts';
+import type { EnsembleTopology, EnsembleView } from '../../../src/common/model/ensemble.ts';
+import type { PeerResponse } from '../../../src/common/model/evidence.ts';
+import type { Report } from '../../../src/common/model/report.ts';
+import { zookeeper } from '../../../src/systems/zookeeper/profile.ts';
 import { buildDocument, capturedReports, PODS } from './captured-ensemble.ts';
 
 /**
@@ -62,7 +62,7 @@ function evaluateWithPeers(own: Report, peers: ReadonlyMap<string, unknown>) {
 }
 
 function readPreviousReleaseReports(): Report[] {
-  const file = new URL('../fixtures/reports/older-release.json', import.meta.url);
+  const file = new URL('../../fixtures/reports/older-release.json', import.meta.url);
   return JSON.parse(readFileSync(file, 'utf8'));
 }
 

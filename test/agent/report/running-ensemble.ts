@@ -1,29 +1,29 @@
 /** Runs three sidecars' evaluations side by side. They read each other's reports in the format of the wire. */
 
 import assert from 'node:assert/strict';
-import { collectStopEvidence } from '../../src/agent/stop/stop-evidence.ts';
-import { parsePeerReportResponse } from '../../src/collectors/peer-report.ts';
-import { serializePeerView } from '../../src/http/peer-view.ts';
+import { parsePeerReportResponse } from '../../../src/agent/evidence/peers/peer-report.ts';
+import { serializePeerView } from '../../../src/agent/http/peer-view.ts';
+import { computeClusterQuorumState } from '../../../src/agent/quorum/ensemble/quorum-model.ts';
+import { buildEnsembleView } from '../../../src/agent/quorum/ensemble/view.ts';
 import {
   NO_QUERY_RESULTS,
   type PeerResponse,
   type QueryResults,
-} from '../../src/model/evidence.ts';
-import { getQuorumPort, type Profile } from '../../src/model/profile.ts';
-import type { Report } from '../../src/model/report.ts';
-import { reportSchema } from '../../src/model/report-schema.ts';
+} from '../../../src/common/model/evidence.ts';
+import { getQuorumPort, type Profile } from '../../../src/common/model/profile.ts';
+import type { Report } from '../../../src/common/model/report.ts';
+import { reportSchema } from '../../../src/common/model/report-schema.ts';
 import {
   createServerStatus,
   type Failover,
   type ServerStatus,
   type WatchedPrimary,
-} from '../../src/model/server-status.ts';
-import type { EvaluationSettings } from '../../src/model/settings.ts';
-import type { Socket } from '../../src/model/socket.ts';
-import { computeClusterQuorumState } from '../../src/quorum/ensemble/quorum-model.ts';
-import { buildEnsembleView } from '../../src/quorum/ensemble/view.ts';
-import { decideIfServerMayStop } from '../../src/quorum/stop/hold-policy.ts';
-import { listens, member, row } from '../links/rows.ts';
+} from '../../../src/common/model/server-status.ts';
+import type { EvaluationSettings } from '../../../src/common/model/settings.ts';
+import type { Socket } from '../../../src/common/model/socket.ts';
+import { decideIfServerMayStop } from '../../../src/hold/checks/hold-policy.ts';
+import { collectStopEvidence } from '../../../src/hold/stop-evidence.ts';
+import { listens, member, row } from '../connections/rows.ts';
 import { peers } from '../quorum/asked-evidence.ts';
 import { listByAddress, startScans } from '../quorum/scans.ts';
 

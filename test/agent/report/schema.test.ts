@@ -3,13 +3,13 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import * as z from 'zod';
-import type { Report } from '../../src/model/report.ts';
-import { reportSchema, toPublishedJsonSchema } from '../../src/model/report-schema.ts';
-import { buildFailedScanReport } from '../../src/report/failed-scan.ts';
-import { PEERS, POD } from '../links/rows.ts';
+import { buildFailedScanReport } from '../../../src/agent/report/failed-scan.ts';
+import type { Report } from '../../../src/common/model/report.ts';
+import { reportSchema, toPublishedJsonSchema } from '../../../src/common/model/report-schema.ts';
+import { CAPTURES } from '../../support/captures.ts';
+import { PEERS, POD } from '../connections/rows.ts';
 import { observe } from '../quorum/observation.ts';
 import { AGENT, scanCapture } from '../quorum/scans.ts';
-import { CAPTURES } from '../support/captures.ts';
 
 const MEMBERS = [POD, ...PEERS];
 
@@ -29,7 +29,10 @@ function assertValid(report: Report, which: string): void {
 }
 
 test('the report of every capture matches the JSON Schema', async () => {
-  const lines = readFileSync(new URL('../fixtures/zookeeper/expect.tsv', import.meta.url), 'utf8')
+  const lines = readFileSync(
+    new URL('../../fixtures/zookeeper/expect.tsv', import.meta.url),
+    'utf8',
+  )
     .trim()
     .split('\n');
   for (const line of lines) {

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Ensemble } from '../../src/model/settings.ts';
-import { cassandra } from '../../src/profiles/cassandra.ts';
-import { redisSentinel } from '../../src/profiles/redis-sentinel.ts';
 import {
   findFormerAddressOwner,
   type Member,
   updateAddressHistory,
-} from '../../src/quorum/members/resolve-members.ts';
-import { APP, listens, POD, row, unanswered } from '../links/rows.ts';
+} from '../../../src/agent/quorum/members/resolve-members.ts';
+import type { Ensemble } from '../../../src/common/model/settings.ts';
+import { cassandra } from '../../../src/systems/cassandra/profile.ts';
+import { redisSentinel } from '../../../src/systems/redis-sentinel/profile.ts';
+import { APP, listens, POD, row, unanswered } from '../connections/rows.ts';
 import { published } from '../quorum/observation.ts';
 import {
   getFinding,

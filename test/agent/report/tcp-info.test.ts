@@ -1,9 +1,18 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Report } from '../../src/model/report.ts';
-import type { Socket, SocketTable } from '../../src/model/socket.ts';
-import { APP, buildTable, istioSidecar, member, PEERS, POD, PROXY, row } from '../links/rows.ts';
-import { TCP_INFO, withTcpInfo } from '../links/tcp-info.ts';
+import type { Report } from '../../../src/common/model/report.ts';
+import type { Socket, SocketTable } from '../../../src/common/model/socket.ts';
+import {
+  APP,
+  buildTable,
+  istioSidecar,
+  member,
+  PEERS,
+  POD,
+  PROXY,
+  row,
+} from '../connections/rows.ts';
+import { TCP_INFO, withTcpInfo } from '../connections/tcp-info.ts';
 import { scanOnce } from '../quorum/scans.ts';
 
 /** Adds netlink's TCP statistics to the connections of `uid`. */

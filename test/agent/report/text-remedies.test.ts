@@ -2,16 +2,16 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { reportedFindingsSchema } from '../../src/cli/inspection/collect/sidecar-findings.ts';
-import { readProblemSteps } from '../../src/cli/problems/problem-steps.ts';
-import { logSignatureSchema } from '../../src/model/log-schema.ts';
-import type { RepairState } from '../../src/problems/repair-state.ts';
-import { selectSteps } from '../../src/problems/select-steps.ts';
-import { hasAction, joinSentences, type Steps } from '../../src/problems/steps.ts';
-import { PROFILES_WITH_LOGS } from '../../src/profiles/logs/index.ts';
-import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import { readSignatureSteps } from '../../src/report/text-remedies.ts';
-import { LOST, PRESENT } from '../problems/remedy-catalogue.ts';
+import { readSignatureSteps } from '../../../src/agent/report/text-remedies.ts';
+import { reportedFindingsSchema } from '../../../src/cli/diagnose/collect/sidecar-findings.ts';
+import { readProblemSteps } from '../../../src/cli/diagnose/problems/problem-steps.ts';
+import { logSignatureSchema } from '../../../src/common/model/log-schema.ts';
+import type { RepairState } from '../../../src/common/problems/repair-state.ts';
+import { selectSteps } from '../../../src/common/problems/select-steps.ts';
+import { hasAction, joinSentences, type Steps } from '../../../src/common/problems/steps.ts';
+import { PROFILES_WITH_LOGS } from '../../../src/systems/logs.ts';
+import { zookeeper } from '../../../src/systems/zookeeper/profile.ts';
+import { LOST, PRESENT } from '../../common/problems/remedy-catalogue.ts';
 
 function selectForSignature(fields: object, state: RepairState) {
   const texts = { code: 'custom', pattern: 'x', title: 'x', cause: 'x', remedy: 'Unused.' };

@@ -1,12 +1,12 @@
 /** Tests the reports during changes that take several scans, in which a wrong state could show briefly. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createServerStatus } from '../../src/model/server-status.ts';
-import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import { STATE_BEFORE_FIRST_SCAN } from '../../src/quorum/state.ts';
-import { assessMemberHealth } from '../../src/report/assess.ts';
-import { APP, buildTable, istioSidecar, listens, member, POD, row } from '../links/rows.ts';
-import { withTcpInfo } from '../links/tcp-info.ts';
+import { STATE_BEFORE_FIRST_SCAN } from '../../../src/agent/quorum/state.ts';
+import { assessMemberHealth } from '../../../src/agent/report/assess.ts';
+import { createServerStatus } from '../../../src/common/model/server-status.ts';
+import { zookeeper } from '../../../src/systems/zookeeper/profile.ts';
+import { APP, buildTable, istioSidecar, listens, member, POD, row } from '../connections/rows.ts';
+import { withTcpInfo } from '../connections/tcp-info.ts';
 import { observe } from '../quorum/observation.ts';
 import {
   AGENT,

@@ -1,14 +1,14 @@
 /** An unidentified peer is unknown and not absent, and a client is not a peer. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { DnsAnswer } from '../../src/model/names.ts';
-import { createServerStatus } from '../../src/model/server-status.ts';
-import type { Ensemble } from '../../src/model/settings.ts';
-import type { Socket } from '../../src/model/socket.ts';
-import { hazelcast } from '../../src/profiles/hazelcast.ts';
-import { redisCluster } from '../../src/profiles/redis-cluster.ts';
-import { redisSentinel } from '../../src/profiles/redis-sentinel.ts';
-import { listens, member, POD, row } from '../links/rows.ts';
+import type { DnsAnswer } from '../../../src/common/model/names.ts';
+import { createServerStatus } from '../../../src/common/model/server-status.ts';
+import type { Ensemble } from '../../../src/common/model/settings.ts';
+import type { Socket } from '../../../src/common/model/socket.ts';
+import { hazelcast } from '../../../src/systems/hazelcast/profile.ts';
+import { redisCluster } from '../../../src/systems/redis-cluster/profile.ts';
+import { redisSentinel } from '../../../src/systems/redis-sentinel/profile.ts';
+import { listens, member, POD, row } from '../connections/rows.ts';
 import { unpublished } from '../quorum/observation.ts';
 import {
   createSizedEnsemble,

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { DnsAnswers } from '../../src/model/names.ts';
-import { isPeerPort } from '../../src/model/profile.ts';
-import type { Report } from '../../src/model/report.ts';
-import type { Socket } from '../../src/model/socket.ts';
-import { PROFILES } from '../../src/profiles/index.ts';
-import { redisSentinel } from '../../src/profiles/redis-sentinel.ts';
-import { buildTable, istioSidecar, listens, orphan, PEERS, POD, row } from '../links/rows.ts';
+import type { DnsAnswers } from '../../../src/common/model/names.ts';
+import { isPeerPort } from '../../../src/common/model/profile.ts';
+import type { Report } from '../../../src/common/model/report.ts';
+import type { Socket } from '../../../src/common/model/socket.ts';
+import { PROFILES } from '../../../src/systems/index.ts';
+import { redisSentinel } from '../../../src/systems/redis-sentinel/profile.ts';
+import { buildTable, istioSidecar, listens, orphan, PEERS, POD, row } from '../connections/rows.ts';
 import type { ObservationOverrides } from '../quorum/observation.ts';
 import {
   getCheckStatus,

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createServerStatus, type ServerState } from '../../src/model/server-status.ts';
-import { etcd } from '../../src/profiles/etcd.ts';
-import { redisCluster } from '../../src/profiles/redis-cluster.ts';
-import { redisSentinel } from '../../src/profiles/redis-sentinel.ts';
-import { listens, row } from '../links/rows.ts';
+import { createServerStatus, type ServerState } from '../../../src/common/model/server-status.ts';
+import { etcd } from '../../../src/systems/etcd/profile.ts';
+import { redisCluster } from '../../../src/systems/redis-cluster/profile.ts';
+import { redisSentinel } from '../../../src/systems/redis-sentinel/profile.ts';
+import { listens, row } from '../connections/rows.ts';
 import { startScans } from '../quorum/scans.ts';
 
 const LOCAL = '10.0.0.1';

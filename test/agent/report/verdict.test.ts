@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { STATE_BEFORE_FIRST_SCAN } from '../../src/quorum/state.ts';
-import { assessMemberHealth } from '../../src/report/assess.ts';
-import { markReportStale } from '../../src/report/failed-scan.ts';
+import { STATE_BEFORE_FIRST_SCAN } from '../../../src/agent/quorum/state.ts';
+import { assessMemberHealth } from '../../../src/agent/report/assess.ts';
+import { markReportStale } from '../../../src/agent/report/failed-scan.ts';
 import {
   buildTable,
   istioSidecar,
@@ -13,7 +13,7 @@ import {
   PROXY,
   row,
   unanswered,
-} from '../links/rows.ts';
+} from '../connections/rows.ts';
 import { observe } from '../quorum/observation.ts';
 import {
   AGENT,

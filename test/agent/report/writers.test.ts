@@ -1,11 +1,11 @@
 /** Tests which servers count as writers, and pairs each false alarm with the fault that it resembles. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Report } from '../../src/model/report.ts';
-import { createServerStatus, type Replication } from '../../src/model/server-status.ts';
-import { redisSentinel } from '../../src/profiles/redis-sentinel.ts';
-import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import { listens } from '../links/rows.ts';
+import type { Report } from '../../../src/common/model/report.ts';
+import { createServerStatus, type Replication } from '../../../src/common/model/server-status.ts';
+import { redisSentinel } from '../../../src/systems/redis-sentinel/profile.ts';
+import { zookeeper } from '../../../src/systems/zookeeper/profile.ts';
+import { listens } from '../connections/rows.ts';
 import { createSizedEnsemble, listCodes } from '../quorum/scans.ts';
 import {
   ADDRESSES,

@@ -5,7 +5,7 @@ import {
   parseInterfaceCounters,
   parseKernelTcpCounters,
   parseSocketsInUse,
-} from '../../src/sockets/counters.ts';
+} from '../../../src/agent/sockets/counters.ts';
 
 const SNMP = `Ip: Forwarding DefaultTTL
 Ip: 1 64

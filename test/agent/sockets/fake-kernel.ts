@@ -1,5 +1,5 @@
-import type { Socket } from '../../src/model/socket.ts';
-import type { NetlinkSocket } from '../../src/sockets/netlink.ts';
+import type { NetlinkSocket } from '../../../src/agent/sockets/netlink.ts';
+import type { Socket } from '../../../src/common/model/socket.ts';
 import { getSocketFamily } from './kernel-text.ts';
 import { doneMessage, errorMessage, type NetlinkEncodingOptions, rowMessage } from './messages.ts';
 

@@ -1,5 +1,11 @@
 import ipaddr from 'ipaddr.js';
-import type { Address, Endpoint, Socket, SocketTimer, TcpState } from '../../src/model/socket.ts';
+import type {
+  Address,
+  Endpoint,
+  Socket,
+  SocketTimer,
+  TcpState,
+} from '../../../src/common/model/socket.ts';
 
 /** The header line of `/proc/net/tcp` and `tcp6`, with the kernel's padding. */
 export const HEADER =

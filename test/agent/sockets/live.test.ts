@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createProcNetTcpParser } from '../../src/sockets/proc.ts';
-import { checkNamespaceSupport } from '../bench/network.ts';
+import { createProcNetTcpParser } from '../../../src/agent/sockets/proc.ts';
+import { checkNamespaceSupport } from '../../extended/bench/network.ts';
 import { normalizeSocketTable, type Recording, recordRealSockets, WATCHED } from './recording.ts';
 
 test('netlink and /proc give the same table of real sockets of every kind', {

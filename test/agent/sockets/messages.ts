@@ -1,6 +1,6 @@
 import ipaddr from 'ipaddr.js';
-import type { Endpoint, Socket } from '../../src/model/socket.ts';
-import { TCP_STATES } from '../../src/model/socket.ts';
+import type { Endpoint, Socket } from '../../../src/common/model/socket.ts';
+import { TCP_STATES } from '../../../src/common/model/socket.ts';
 
 const TIMERS = ['none', 'retransmit', 'keepalive', 'time-wait', 'window-probe'];
 const ROW = 20;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createCpuMeter } from '../../src/sockets/timing.ts';
+import { createCpuMeter } from '../../../src/agent/sockets/timing.ts';
 
 test('CPU time used while the meter is paused is not counted', () => {
   let cpuMs = 100;

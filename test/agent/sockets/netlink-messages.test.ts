@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import type { Socket } from '../../src/model/socket.ts';
-import { TCP_STATES } from '../../src/model/socket.ts';
 import {
   createNetlinkResponseParser,
   type NetlinkChunkParseResult,
-} from '../../src/sockets/netlink-messages.ts';
-import recorded from '../fixtures/netlink/every-kind.json' with { type: 'json' };
-import { listens, row } from '../links/rows.ts';
+} from '../../../src/agent/sockets/netlink-messages.ts';
+import type { Socket } from '../../../src/common/model/socket.ts';
+import { TCP_STATES } from '../../../src/common/model/socket.ts';
+import recorded from '../../fixtures/netlink/every-kind.json' with { type: 'json' };
+import { listens, row } from '../connections/rows.ts';
 import { doneMessage, errorMessage, message, rowMessage } from './messages.ts';
 
 const SEQUENCE = 7;

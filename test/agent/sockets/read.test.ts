@@ -3,18 +3,18 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, truncateSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { parseKernelTcpCounters } from '../../src/sockets/counters.ts';
+import { parseKernelTcpCounters } from '../../../src/agent/sockets/counters.ts';
 import {
   assertSocketTableReadable,
   listNonEmptySocketTables,
   readInterfaceCounters,
   readKernelTcpCounters,
   readProcSocketTables,
-} from '../../src/sockets/proc.ts';
-import { createCpuMeter, type TimeSliceOptions } from '../../src/sockets/timing.ts';
-import { listens, row } from '../links/rows.ts';
-import { CAPTURES } from '../support/captures.ts';
-import { makeFifo } from '../support/pipe.ts';
+} from '../../../src/agent/sockets/proc.ts';
+import { createCpuMeter, type TimeSliceOptions } from '../../../src/agent/sockets/timing.ts';
+import { CAPTURES } from '../../support/captures.ts';
+import { makeFifo } from '../../support/pipe.ts';
+import { listens, row } from '../connections/rows.ts';
 import { fileText } from './kernel-text.ts';
 
 const OPTIONS = {

@@ -1,6 +1,6 @@
-import type { SocketTable } from '../../src/model/socket.ts';
-import type { NetlinkSocket } from '../../src/sockets/netlink.ts';
-import { buildTestProgramCommand, startProgram } from '../support/programs.ts';
+import type { NetlinkSocket } from '../../../src/agent/sockets/netlink.ts';
+import type { SocketTable } from '../../../src/common/model/socket.ts';
+import { buildTestProgramCommand, startProgram } from '../../support/programs.ts';
 
 /** The ports on which `world.ts` opens sockets. */
 export const WATCHED = {
@@ -106,7 +106,7 @@ const PREPARE = [
 export async function recordRealSockets(times: number): Promise<Recording[]> {
   const world = startProgram([
     ...['unshare', '--net', 'sh', '-c', `${PREPARE} && exec "$@"`, 'sh'],
-    ...buildTestProgramCommand('sockets/world.ts'),
+    ...buildTestProgramCommand('agent/sockets/world.ts'),
   ]);
   try {
     const recordings: Recording[] = [JSON.parse(await world.nextLine())];

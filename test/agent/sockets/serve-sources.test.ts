@@ -7,15 +7,15 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Report } from '../../src/model/report.ts';
-import { resolveTestPath } from '../runner/parts.ts';
-import { followLog, type LogLine } from '../support/agent-log.ts';
-import { buildProgram } from '../support/built-program.ts';
-import { copyImageFiles } from '../support/image-layout.ts';
-import { isInstalled } from '../support/tools.ts';
+import type { Report } from '../../../src/common/model/report.ts';
+import { resolveTestPath } from '../../runner/parts.ts';
+import { followLog, type LogLine } from '../../support/agent-log.ts';
+import { buildProgram } from '../../support/built-program.ts';
+import { copyImageFiles } from '../../support/image-layout.ts';
+import { isInstalled } from '../../support/tools.ts';
 
 const built = buildProgram();
-const REFUSING = ['python3', resolveTestPath('sockets/without-netlink.py')];
+const REFUSING = ['python3', resolveTestPath('agent/sockets/without-netlink.py')];
 const WITHOUT_NETLINK = [...REFUSING, 'open'];
 const noPython = isInstalled('python3') ? false : 'python3 is missing: install the Debian package';
 /** Runs a command as a non-root user without capabilities, as in a pod. */

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Socket, TcpInfo } from '../../src/model/socket.ts';
 import {
   createClosedSocketCollector,
   recordShortLivedConnections,
-} from '../../src/sockets/netlink-table.ts';
-import type { SocketTableEntry } from '../../src/sockets/table.ts';
-import { buildTable, row } from '../links/rows.ts';
-import { withTcpInfo } from '../links/tcp-info.ts';
+} from '../../../src/agent/sockets/netlink-table.ts';
+import type { SocketTableEntry } from '../../../src/agent/sockets/table.ts';
+import type { Socket, TcpInfo } from '../../../src/common/model/socket.ts';
+import { buildTable, row } from '../connections/rows.ts';
+import { withTcpInfo } from '../connections/tcp-info.ts';
 
 const LINK = row('10.96.8.10:40000', '10.96.6.11:3888');
 

@@ -4,11 +4,11 @@
  * namespace.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { reportSchema } from '../../src/model/report-schema.ts';
-import { MEMBERS } from '../bench/pod.ts';
-import { buildAgentArguments } from '../demo/agent.ts';
-import { startStandIn, ZOOKEEPER_PORTS } from '../demo/stand-in.ts';
-import { startProgram } from '../support/programs.ts';
+import { reportSchema } from '../../../src/common/model/report-schema.ts';
+import { buildAgentArguments } from '../../demo/agent.ts';
+import { startStandIn, ZOOKEEPER_PORTS } from '../../demo/stand-in.ts';
+import { MEMBERS } from '../../extended/bench/pod.ts';
+import { startProgram } from '../../support/programs.ts';
 import { type ComparableReport, type Step, toComparableReport } from './source-parity.ts';
 
 const [program = ''] = process.argv.slice(2);

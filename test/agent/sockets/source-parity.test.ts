@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { checkNamespaceSupport, openNamespace } from '../bench/network.ts';
-import { buildProgram } from '../support/built-program.ts';
-import { buildTestProgramCommand, startProgram } from '../support/programs.ts';
+import { checkNamespaceSupport, openNamespace } from '../../extended/bench/network.ts';
+import { buildProgram } from '../../support/built-program.ts';
+import { buildTestProgramCommand, startProgram } from '../../support/programs.ts';
 import type { Step } from './source-parity.ts';
 
 const built = buildProgram();
@@ -13,7 +13,7 @@ test('sidecars that use /proc and netlink report the same results while the lead
 }, async (t) => {
   const namespace = await openNamespace();
   const world = startProgram(
-    namespace.inside(buildTestProgramCommand('sockets/source-parity-process.ts', built.path)),
+    namespace.inside(buildTestProgramCommand('agent/sockets/source-parity-process.ts', built.path)),
   );
   t.after(async () => {
     await world.stop();

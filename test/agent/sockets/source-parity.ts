@@ -1,4 +1,4 @@
-import type { Report } from '../../src/model/report.ts';
+import type { Report } from '../../../src/common/model/report.ts';
 
 /** The report fields that must not depend on the socket source. */
 export type ComparableReport = ReturnType<typeof toComparableReport>;

@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import type { Socket } from '../../src/model/socket.ts';
-import type { NetlinkOpenResult } from '../../src/sockets/netlink.ts';
-import { PROC_NET_TCP_FILES } from '../../src/sockets/proc.ts';
+import type { NetlinkOpenResult } from '../../../src/agent/sockets/netlink.ts';
+import { PROC_NET_TCP_FILES } from '../../../src/agent/sockets/proc.ts';
 import {
   createNetlinkSourceWithProcFallback,
   createProcSocketSource,
   openNetlinkSource,
-} from '../../src/sockets/source.ts';
-import { createFakeProcDirectory } from '../agent/pod.ts';
-import { listens, row } from '../links/rows.ts';
+} from '../../../src/agent/sockets/source.ts';
+import type { Socket } from '../../../src/common/model/socket.ts';
+import { listens, row } from '../connections/rows.ts';
+import { createFakeProcDirectory } from '../loop/pod.ts';
 import { type FakeKernelHandler, fakeNetlink, respondWithSockets } from './fake-kernel.ts';
 import { errorMessage } from './messages.ts';
 import { normalizeSocketTable } from './recording.ts';

@@ -2,15 +2,15 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
 import ipaddr from 'ipaddr.js';
+import { createProcNetTcpParser } from '../../../src/agent/sockets/proc.ts';
 import {
   type Endpoint,
   formatFourTuple,
   type Socket,
   type SocketTable,
   type TcpState,
-} from '../../src/model/socket.ts';
-import { createProcNetTcpParser } from '../../src/sockets/proc.ts';
-import { row } from '../links/rows.ts';
+} from '../../../src/common/model/socket.ts';
+import { row } from '../connections/rows.ts';
 import { fileText, getSocketFamily, HEADER, rowText } from './kernel-text.ts';
 
 function scan(pieces: readonly Uint8Array[]): SocketTable {

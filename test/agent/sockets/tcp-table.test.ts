@@ -1,10 +1,13 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import type { Socket, SocketTable } from '../../src/model/socket.ts';
-import { createProcNetTcpParser, type ProcNetTcpParserOptions } from '../../src/sockets/proc.ts';
-import { listens, orphan, row } from '../links/rows.ts';
-import { CAPTURES } from '../support/captures.ts';
+import {
+  createProcNetTcpParser,
+  type ProcNetTcpParserOptions,
+} from '../../../src/agent/sockets/proc.ts';
+import type { Socket, SocketTable } from '../../../src/common/model/socket.ts';
+import { CAPTURES } from '../../support/captures.ts';
+import { listens, orphan, row } from '../connections/rows.ts';
 import { fileText, HEADER, rowText } from './kernel-text.ts';
 
 const OPTIONS: ProcNetTcpParserOptions = {

@@ -9,11 +9,11 @@ import { readFileSync } from 'node:fs';
 import { type Socket as Connection, connect, createServer, type Server } from 'node:net';
 import { createInterface } from 'node:readline';
 import { setImmediate as pause } from 'node:timers/promises';
-import type { Socket } from '../../src/model/socket.ts';
-import { type NetlinkSocket, openNetlink } from '../../src/sockets/netlink.ts';
-import { createNetlinkSocketTableReader } from '../../src/sockets/netlink-table.ts';
-import { readProcSocketTables } from '../../src/sockets/proc.ts';
-import { createCpuMeter } from '../../src/sockets/timing.ts';
+import { type NetlinkSocket, openNetlink } from '../../../src/agent/sockets/netlink.ts';
+import { createNetlinkSocketTableReader } from '../../../src/agent/sockets/netlink-table.ts';
+import { readProcSocketTables } from '../../../src/agent/sockets/proc.ts';
+import { createCpuMeter } from '../../../src/agent/sockets/timing.ts';
+import type { Socket } from '../../../src/common/model/socket.ts';
 import { type Exchange, normalizeSocketTable, type Recording, WATCHED } from './recording.ts';
 
 const OPTIONS = { watched: WATCHED, rowCap: 1000 };

@@ -4,21 +4,16 @@ import { execFileSync } from 'node:child_process';
 import { chmodSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { diagnosisSchema } from '../../../src/cli/inspection/analyze/schema.ts';
-import type { SavedEnsembleData } from '../../../src/cli/inspection/collect/collection.ts';
+import { diagnosisSchema } from '../../../src/cli/diagnose/analyze/schema.ts';
+import type { SavedEnsembleData } from '../../../src/cli/diagnose/collect/collection.ts';
 import {
   anyFolderSchema,
   upgradeFolder,
-} from '../../../src/cli/inspection/collect/upgrade-folder.ts';
-import {
-  createService,
-  createTempFolder,
-  LOG_FIXTURES,
-  pod,
-} from '../../cli/inspection/fake-cluster.ts';
-import { SERVER, writeKubectl } from '../../cli/inspection/kubectl-executable.ts';
+} from '../../../src/cli/diagnose/collect/upgrade-folder.ts';
 import { buildProgram } from '../../support/built-program.ts';
 import { ADDRESSES } from '../scan/captures.ts';
+import { createService, createTempFolder, LOG_FIXTURES, pod } from './fake-cluster.ts';
+import { SERVER, writeKubectl } from './kubectl-executable.ts';
 
 const program = buildProgram();
 

@@ -3,7 +3,8 @@ import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node
 import { join } from 'node:path';
 import { test } from 'node:test';
 import * as z from 'zod';
-import { diagnosisSchema } from '../../../src/cli/inspection/analyze/schema.ts';
+import { diagnosisSchema } from '../../../src/cli/diagnose/analyze/schema.ts';
+import { ADDRESSES, CAPTURES } from '../scan/captures.ts';
 import {
   createFakeDependencies,
   createService,
@@ -16,8 +17,7 @@ import {
   runDiagnoseWith,
   withObjects,
   withPod,
-} from '../../cli/inspection/fake-cluster.ts';
-import { ADDRESSES, CAPTURES } from '../scan/captures.ts';
+} from './fake-cluster.ts';
 
 const TARGET = 'statefulset/zookeeper';
 const healthy = (): FakeCluster => loadCapturedCluster('none-basic', 'healthy', 'healthy');

@@ -4,26 +4,23 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import {
-  type EnsembleDiagnosis,
-  reportProblem,
-} from '../../../src/cli/inspection/analyze/schema.ts';
-import { listCauseSteps } from '../../../src/cli/problems/cause-remedies.ts';
-import { selectSteps } from '../../../src/problems/select-steps.ts';
-import { createStep, STEP_ACTIONS, type Steps } from '../../../src/problems/steps.ts';
-import { DISK_FULL } from '../../../src/profiles/logs/common.ts';
-import { ACCEPT_WRITES_AGAIN } from '../../../src/profiles/redis-cluster.ts';
-import { diagnoseSaved } from '../../cli/inspection/analyze/saved-diagnosis.ts';
-import { createTempFolder } from '../../cli/inspection/fake-cluster.ts';
-import { copyMembers, runComparison } from '../../cluster/drills/actions/copies.ts';
-import { findActions, planStep } from '../../cluster/drills/actions/index.ts';
-import { formatVolumeReturn } from '../../cluster/drills/actions/volumes.ts';
-import { DATA_DRILLS } from '../../cluster/drills/data-incidents.ts';
-import { checkScreens } from '../../cluster/drills/observer.ts';
-import { createResponder } from '../../cluster/drills/responder.ts';
-import { parseScreen } from '../../cluster/drills/screen.ts';
-import type { Shell } from '../../cluster/harness/shell.ts';
-import { LOST, PRESENT, REMEDY_CATALOGUE } from '../../problems/remedy-catalogue.ts';
+import { type EnsembleDiagnosis, reportProblem } from '../../../src/cli/diagnose/analyze/schema.ts';
+import { listCauseSteps } from '../../../src/cli/diagnose/problems/cause-remedies.ts';
+import { selectSteps } from '../../../src/common/problems/select-steps.ts';
+import { createStep, STEP_ACTIONS, type Steps } from '../../../src/common/problems/steps.ts';
+import { ACCEPT_WRITES_AGAIN } from '../../../src/systems/redis-cluster/profile.ts';
+import { DISK_FULL } from '../../../src/systems/shared/logs/common.ts';
+import { LOST, PRESENT, REMEDY_CATALOGUE } from '../../common/problems/remedy-catalogue.ts';
+import { copyMembers, runComparison } from '../../extended/cluster/drills/actions/copies.ts';
+import { findActions, planStep } from '../../extended/cluster/drills/actions/index.ts';
+import { formatVolumeReturn } from '../../extended/cluster/drills/actions/volumes.ts';
+import { DATA_DRILLS } from '../../extended/cluster/drills/data-incidents.ts';
+import { checkScreens } from '../../extended/cluster/drills/observer.ts';
+import { createResponder } from '../../extended/cluster/drills/responder.ts';
+import { parseScreen } from '../../extended/cluster/drills/screen.ts';
+import type { Shell } from '../../extended/cluster/harness/shell.ts';
+import { diagnoseSaved } from './analyze/saved-diagnosis.ts';
+import { createTempFolder } from './fake-cluster.ts';
 
 const DIAGNOSE = 'quorum-probe diagnose statefulset/db';
 const PAGE = `Run "${DIAGNOSE}".`;

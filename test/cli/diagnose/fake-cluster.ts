@@ -3,16 +3,16 @@ import { createServer, isIP } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { diagnosisSchema } from '../../../src/cli/inspection/analyze/schema.ts';
-import type { DataCollectionDependencies } from '../../../src/cli/inspection/collect/read-pod.ts';
+import { diagnosisSchema } from '../../../src/cli/diagnose/analyze/schema.ts';
+import type { DataCollectionDependencies } from '../../../src/cli/diagnose/collect/read-pod.ts';
+import { diagnose } from '../../../src/cli/diagnose/diagnose.ts';
 import {
   createKubectl,
   type KubectlResult,
   type PortForward,
   parseKubectlError,
-} from '../../../src/cli/kubernetes/kubectl.ts';
-import { diagnose } from '../../../src/commands/diagnose/diagnose.ts';
-import { ADDRESSES, CAPTURES } from '../../commands/scan/captures.ts';
+} from '../../../src/cli/kubectl/kubectl.ts';
+import { ADDRESSES, CAPTURES } from '../scan/captures.ts';
 
 /** The data from which the fake kubectl responds. */
 export interface FakeCluster {

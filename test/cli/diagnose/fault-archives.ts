@@ -1,4 +1,4 @@
-// Locates the packed folders that test/cluster/faults/record.ts writes.
+// Locates the packed folders that test/extended/cluster/faults/record.ts writes.
 import { join } from 'node:path';
 
 export const RECORDED_FAULTS = join(import.meta.dirname, '../../fixtures/faults');

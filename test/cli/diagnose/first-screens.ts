@@ -1,10 +1,10 @@
 /**
- * What `diagnose` must say about each fault of test/cluster/faults. The expectations follow from how the
+ * What `diagnose` must say about each fault of test/extended/cluster/faults. The expectations follow from how the
  * fault was staged. A name with the suffix `.viewer` is the same fault, as seen with only the `view` role.
  */
 import assert from 'node:assert/strict';
-import { diagnosisSchema } from '../../../src/cli/inspection/analyze/schema.ts';
-import { runDiagnoseWith } from '../../cli/inspection/fake-cluster.ts';
+import { diagnosisSchema } from '../../../src/cli/diagnose/analyze/schema.ts';
+import { runDiagnoseWith } from './fake-cluster.ts';
 
 /** The cause, its proof and the fix are in the first lines, and all commands fit on one screen of a terminal. */
 const FIRST_SCREEN_LINES = 12;

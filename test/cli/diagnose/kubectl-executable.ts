@@ -2,8 +2,8 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
-import { ADDRESSES, CAPTURES } from '../../commands/scan/captures.ts';
 import { eventually } from '../../support/eventually.ts';
+import { ADDRESSES, CAPTURES } from '../scan/captures.ts';
 import { createStatefulSet, createTempFolder, type FakeCluster, pod } from './fake-cluster.ts';
 
 export const SERVER = { name: 'zookeeper', image: 'zookeeper:3.9' };

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { listens, row } from '../../links/rows.ts';
-import { fileText } from '../../sockets/kernel-text.ts';
+import { listens, row } from '../../agent/connections/rows.ts';
+import { fileText } from '../../agent/sockets/kernel-text.ts';
 import { runRollout, writeProcFolder } from '../rollout/fake-rollout.ts';
 
 const ADDRESSES = ['10.96.8.10', '10.96.6.11', '10.96.7.10'];

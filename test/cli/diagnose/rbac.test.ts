@@ -1,6 +1,8 @@
 // Runs `diagnose` with each set of RBAC permissions that DIAGNOSE.md documents.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { createLeaderReport } from '../../agent/http/sample-report.ts';
+import { ADDRESSES } from '../scan/captures.ts';
 import {
   diagnoseAsJson,
   type FakeCluster,
@@ -8,9 +10,7 @@ import {
   pod,
   withObjects,
   withPod,
-} from '../../cli/inspection/fake-cluster.ts';
-import { createLeaderReport } from '../../http/sample-report.ts';
-import { ADDRESSES } from '../scan/captures.ts';
+} from './fake-cluster.ts';
 
 const BROKEN_POD = 'zookeeper-1';
 const CONTAINERS = [

@@ -1,10 +1,10 @@
-// Replays the folders that test/cluster/faults/record.ts has saved on a real Kubernetes node.
+// Replays the folders that test/extended/cluster/faults/record.ts has saved on a real Kubernetes node.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { basename } from 'node:path';
 import { test } from 'node:test';
-import { createTempFolder } from '../../cli/inspection/fake-cluster.ts';
+import { createTempFolder } from './fake-cluster.ts';
 import { getArchivePath, RECORDED_FAULTS } from './fault-archives.ts';
 import { assertFirstScreen, FIRST_SCREENS } from './first-screens.ts';
 

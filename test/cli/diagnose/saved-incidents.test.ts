@@ -4,8 +4,8 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { diagnosisSchema } from '../../../src/cli/inspection/analyze/schema.ts';
-import { createTempFolder, runDiagnoseWith } from '../../cli/inspection/fake-cluster.ts';
+import { diagnosisSchema } from '../../../src/cli/diagnose/analyze/schema.ts';
+import { createTempFolder, runDiagnoseWith } from './fake-cluster.ts';
 
 /** Release 6d21a2e7 saved the first five incidents, 0d8ea12c those in a mesh and the last five, and e5a6a741 the others. */
 const INCIDENTS = [

@@ -5,17 +5,17 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import express from 'express';
-import { dispatchCommand } from '../../src/commands/dispatch.ts';
-import { readProfileFile } from '../../src/config/profile-file.ts';
-import { createRunbookRouter } from '../../src/http/runbook/router.ts';
-import { FINDING_CODES } from '../../src/problems/findings.ts';
-import { OUTAGE_REASONS } from '../../src/problems/outage-reasons.ts';
-import { ROLLOUT_RISKS } from '../../src/problems/rollout-risks.ts';
-import { PROFILES_WITH_LOGS } from '../../src/profiles/logs/index.ts';
-import { STATES } from '../http/page/states.ts';
-import { buildProgram } from '../support/built-program.ts';
+import { readProfileFile } from '../../../src/agent/config/profile-file.ts';
+import { FINDING_CODES } from '../../../src/common/problems/findings.ts';
+import { OUTAGE_REASONS } from '../../../src/common/problems/outage-reasons.ts';
+import { ROLLOUT_RISKS } from '../../../src/common/problems/rollout-risks.ts';
+import { dispatchCommand } from '../../../src/dispatch.ts';
+import { createRunbookRouter } from '../../../src/page/runbook/router.ts';
+import { PROFILES_WITH_LOGS } from '../../../src/systems/logs.ts';
+import { STATES } from '../../page/states.ts';
+import { buildProgram } from '../../support/built-program.ts';
 
-const ROOT = join(import.meta.dirname, '../..');
+const ROOT = join(import.meta.dirname, '../../..');
 const REMEDY = 'Open http://host/<img src=x> & *renew* [it](x) in `a_b_`.';
 const CUSTOM_PROFILE = JSON.stringify({
   ...PROFILES_WITH_LOGS.get('etcd'),

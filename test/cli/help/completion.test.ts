@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
-import { generateCompletionScript } from '../../src/commands/help.ts';
-import { COMMANDS } from '../../src/config/options.ts';
+import { COMMANDS } from '../../../src/agent/config/options.ts';
+import { generateCompletionScript } from '../../../src/cli/help/help.ts';
 
 /**
  * Returns the completions that bash offers for the last word. Bash treats `=` as a separate word.

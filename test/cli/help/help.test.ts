@@ -1,10 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { formatHelp } from '../../src/commands/help.ts';
-import { COMMAND_HELP } from '../../src/config/commands.ts';
-import { COMMANDS, listCommandOptions, SERVE_AND_SCAN_OPTIONS } from '../../src/config/options.ts';
-import { PROFILES } from '../../src/profiles/index.ts';
-import { invoke } from '../config/invocation.ts';
+import { COMMAND_HELP } from '../../../src/agent/config/commands.ts';
+import {
+  COMMANDS,
+  listCommandOptions,
+  SERVE_AND_SCAN_OPTIONS,
+} from '../../../src/agent/config/options.ts';
+import { formatHelp } from '../../../src/cli/help/help.ts';
+import { PROFILES } from '../../../src/systems/index.ts';
+import { invoke } from '../../agent/config/invocation.ts';
 
 test('the help of the program shows the commands and examples, but not their options', () => {
   const help = formatHelp(null, 100);

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import * as z from 'zod';
-import { PROFILES } from '../../../src/profiles/index.ts';
+import { PROFILES } from '../../../src/systems/index.ts';
 import { parseManifestText } from '../../deploy/render.ts';
 import { readManifestCase, removeCompletely, runInject } from './fixtures.ts';
 

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { Lexer } from 'yaml';
-import { checkInputSize, parseManifests } from '../../../src/cli/manifests/documents.ts';
-import { inject } from '../../../src/commands/inject/inject.ts';
-import { UsageError } from '../../../src/config/usage-error.ts';
+import { checkInputSize, parseManifests } from '../../../src/cli/inject/documents.ts';
+import { inject } from '../../../src/cli/inject/inject.ts';
+import { UsageError } from '../../../src/common/input/usage-error.ts';
 import { HEAP_LIMIT_MIB } from '../../support/image-flags.ts';
 import { FIXTURES, readFixture } from './fixtures.ts';
 

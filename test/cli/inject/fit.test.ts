@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseQuantity } from '../../../src/cli/kubernetes/quantity.ts';
+import { parseQuantity } from '../../../src/cli/kubectl/quantity.ts';
 import { runInject } from './fixtures.ts';
 import { formatSet, injectSidecar } from './small-set.ts';
 

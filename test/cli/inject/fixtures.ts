@@ -1,8 +1,8 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { readInjectArguments } from '../../../src/commands/inject/arguments.ts';
-import { injectIntoManifests } from '../../../src/commands/inject/inject.ts';
-import { readPackageVersion } from '../../../src/util/version.ts';
+import { readInjectArguments } from '../../../src/cli/inject/arguments.ts';
+import { injectIntoManifests } from '../../../src/cli/inject/inject.ts';
+import { readPackageVersion } from '../../../src/common/util/version.ts';
 
 const TESTS = join(import.meta.dirname, '../..');
 const EXAMPLES = join(TESTS, '../deploy/examples');

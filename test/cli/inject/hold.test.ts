@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import { listAppContainers, parseStatefulSet } from '../../../src/cli/manifests/manifest.ts';
+import { listAppContainers, parseStatefulSet } from '../../../src/cli/inject/manifest.ts';
 import { runInject } from './fixtures.ts';
 
 const PORT = 'ports: [{containerPort: 6379}]';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readPackageVersion } from '../../../src/util/version.ts';
+import { readPackageVersion } from '../../../src/common/util/version.ts';
 import { formatSet, injectSidecar } from './small-set.ts';
 
 const PARALLEL_SET = formatSet().replace('spec:\n', 'spec:\n  podManagementPolicy: Parallel\n');

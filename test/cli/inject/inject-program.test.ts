@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
 import { parse, stringify } from 'yaml';
-import { readManifestCase } from '../cli/manifests/fixtures.ts';
-import { formatSet } from '../cli/manifests/small-set.ts';
-import { buildProgram } from '../support/built-program.ts';
+import { buildProgram } from '../../support/built-program.ts';
+import { readManifestCase } from './fixtures.ts';
+import { formatSet } from './small-set.ts';
 
 const program = buildProgram();
 

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { inject } from '../../../src/cli/inject/inject.ts';
 import {
   buildPreStopHook,
   PRE_STOP_GRACE_PERIOD_SECONDS,
   SIDECAR_HTTP_PORT,
-} from '../../../src/cli/manifests/sidecar.ts';
-import { DETECTION_RULES } from '../../../src/cli/profiles/detection-rules.ts';
-import { inject } from '../../../src/commands/inject/inject.ts';
+} from '../../../src/cli/inject/sidecar.ts';
+import { DETECTION_RULES } from '../../../src/systems/cli.ts';
 import { getContainer, getStatefulSet, readEnv } from '../../deploy/manifest.ts';
 import { parseManifestText } from '../../deploy/render.ts';
 import { allowRollingUpdate, readFixture, runInject } from './fixtures.ts';

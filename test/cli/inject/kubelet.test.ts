@@ -4,7 +4,7 @@ import {
   buildPreStopHook,
   buildReadinessProbe,
   SIDECAR_HTTP_PORT,
-} from '../../../src/cli/manifests/sidecar.ts';
+} from '../../../src/cli/inject/sidecar.ts';
 import { getContainer, getStatefulSet, readEnv } from '../../deploy/manifest.ts';
 import { parseManifestText } from '../../deploy/render.ts';
 import { runInject } from './fixtures.ts';

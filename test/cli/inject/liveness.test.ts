@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { stringify } from 'yaml';
-import { listAdvisedProbes } from '../../../src/cli/profiles/liveness-probes.ts';
-import { PROFILES } from '../../../src/profiles/index.ts';
+import { listAdvisedProbes } from '../../../src/cli/inject/liveness-probes.ts';
+import { PROFILES } from '../../../src/systems/index.ts';
 import { runInject } from './fixtures.ts';
 import { formatSet } from './small-set.ts';
 

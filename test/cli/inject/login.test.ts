@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parse, stringify } from 'yaml';
-import { parseStatefulSet } from '../../../src/cli/manifests/manifest.ts';
+import { parseStatefulSet } from '../../../src/cli/inject/manifest.ts';
 import { readManifestCase, runInject } from './fixtures.ts';
 
 const REDIS = 'bitnami/redis-cluster:8';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readInjectArguments } from '../../../src/commands/inject/arguments.ts';
-import { injectIntoManifests } from '../../../src/commands/inject/inject.ts';
+import { readInjectArguments } from '../../../src/cli/inject/arguments.ts';
+import { injectIntoManifests } from '../../../src/cli/inject/inject.ts';
 import { formatSet } from './small-set.ts';
 
 const MOUNTS = { volumeMounts: [{ name: 'conf', mountPath: '/conf' }] };

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import { formatMessages } from '../../../src/commands/inject/format-messages.ts';
+import { formatMessages } from '../../../src/cli/inject/format-messages.ts';
 import { runInject } from './fixtures.ts';
 import { formatSet } from './small-set.ts';
 

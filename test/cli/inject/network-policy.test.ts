@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parse, parseAllDocuments } from 'yaml';
-import { formatMessages } from '../../../src/commands/inject/format-messages.ts';
+import { formatMessages } from '../../../src/cli/inject/format-messages.ts';
 import { readFixture, runInject } from './fixtures.ts';
 
 const SET = readFixture('zookeeper/statefulset.yaml');

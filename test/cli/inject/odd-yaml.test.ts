@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseManifests } from '../../../src/cli/manifests/documents.ts';
+import { parseManifests } from '../../../src/cli/inject/documents.ts';
 import { removeCompletely, runInject } from './fixtures.ts';
 
 const SET = `apiVersion: apps/v1

@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { readRolloutArguments } from '../../../src/cli/rollout/arguments.ts';
 import { createRolloutClusterClient } from '../../../src/cli/rollout/cluster.ts';
 import { chooseNextStep } from '../../../src/cli/rollout/plan.ts';
 import { selectPods } from '../../../src/cli/rollout/selection.ts';
-import { readRolloutArguments } from '../../../src/commands/rollout/arguments.ts';
-import { ADDRESSES } from '../../commands/scan/captures.ts';
 import {
   createFakeDependencies,
   type FakeCluster,
   loadCapturedCluster,
   pod,
   runDiagnose,
-} from '../inspection/fake-cluster.ts';
+} from '../diagnose/fake-cluster.ts';
+import { ADDRESSES } from '../scan/captures.ts';
 import { readManifestCase, runInject } from './fixtures.ts';
 
 const SPLIT = readManifestCase('several-sets-restart-together');

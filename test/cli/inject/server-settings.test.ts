@@ -1,10 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readServerSettings } from '../../../src/cli/kubernetes/server-settings.ts';
-import {
-  readDeclaredVoters,
-  readDeclaredWeights,
-} from '../../../src/cli/profiles/from-settings.ts';
+import { readServerSettings } from '../../../src/cli/kubectl/server-settings.ts';
+import { readDeclaredVoters, readDeclaredWeights } from '../../../src/cli/shared/from-settings.ts';
 import { runInject } from './fixtures.ts';
 
 function inject(image: string, args: readonly string[], ...options: string[]): string {

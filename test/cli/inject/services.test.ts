@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseAllDocuments, stringify } from 'yaml';
-import { parseManifests } from '../../../src/cli/manifests/documents.ts';
-import { UsageError } from '../../../src/config/usage-error.ts';
+import { parseManifests } from '../../../src/cli/inject/documents.ts';
+import { UsageError } from '../../../src/common/input/usage-error.ts';
 import { readManifestCase, removeCompletely, runInject } from './fixtures.ts';
 
 const PLAIN = readManifestCase('gate-that-can-never-be-ready');

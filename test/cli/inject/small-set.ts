@@ -1,9 +1,6 @@
 import assert from 'node:assert/strict';
 import { parse, stringify } from 'yaml';
-import {
-  listQuorumProbeContainers,
-  parseStatefulSet,
-} from '../../../src/cli/manifests/manifest.ts';
+import { listQuorumProbeContainers, parseStatefulSet } from '../../../src/cli/inject/manifest.ts';
 import { runInject } from './fixtures.ts';
 
 /** Formats a minimal ZooKeeper StatefulSet with additional fields. */

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { parseAllDocuments } from 'yaml';
-import { parseNetworkPolicies } from '../../../src/cli/kubernetes/network-policies.ts';
+import { parseNetworkPolicies } from '../../../src/cli/kubectl/network-policies.ts';
 import { runInject } from './fixtures.ts';
 
 /** The voters run in `heads`, which a NetworkPolicy isolates, and the data nodes run in `shelves`. */

@@ -6,13 +6,13 @@ import {
   findBudgetsOfPod,
   formatBudgetLimit,
   resolvePodCount,
-} from '../../../src/cli/kubernetes/disruption-budget.ts';
+} from '../../../src/cli/kubectl/disruption-budget.ts';
 import {
   type DisruptionBudgetObject,
   parseDisruptionBudgets,
   parsePods,
-} from '../../../src/cli/kubernetes/objects.ts';
-import { pod } from '../inspection/fake-cluster.ts';
+} from '../../../src/cli/kubectl/objects.ts';
+import { pod } from '../diagnose/fake-cluster.ts';
 
 function createBudget(spec: object, name = 'budget'): DisruptionBudgetObject {
   const [budget] = parseDisruptionBudgets([

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseCommand } from '../../../src/cli/kubernetes/settings/command.ts';
-import { parseLines } from '../../../src/cli/kubernetes/settings/lines.ts';
-import type { ServerConfigSetting } from '../../../src/cli/profiles/from-settings.ts';
+import { parseCommand } from '../../../src/cli/kubectl/settings/command.ts';
+import { parseLines } from '../../../src/cli/kubectl/settings/lines.ts';
+import type { ServerConfigSetting } from '../../../src/cli/shared/from-settings.ts';
 
 function format(settings: readonly ServerConfigSetting[]): string[] {
   return settings.map(({ key, value }) => `${key} -> ${value}`);

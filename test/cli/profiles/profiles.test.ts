@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { formatProfilesTable } from '../../src/commands/profiles.ts';
-import { zookeeper } from '../../src/profiles/zookeeper.ts';
+import { formatProfilesTable } from '../../../src/cli/profiles/profiles.ts';
+import { zookeeper } from '../../../src/systems/zookeeper/profile.ts';
 
 test('profiles are printed as aligned columns within a terminal', () => {
   const ready =

@@ -1,23 +1,23 @@
 // This file pins which checks a stop gets, so that none can disappear unnoticed.
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { createStopDecider } from '../../../src/agent/stop/stop-decider.ts';
+import { readRolloutArguments } from '../../../src/cli/rollout/arguments.ts';
 import { createRolloutClusterClient } from '../../../src/cli/rollout/cluster.ts';
-import { readRolloutArguments } from '../../../src/commands/rollout/arguments.ts';
-import { NO_QUERY_RESULTS } from '../../../src/model/evidence.ts';
-import type { Profile } from '../../../src/model/profile.ts';
+import { NO_QUERY_RESULTS } from '../../../src/common/model/evidence.ts';
+import type { Profile } from '../../../src/common/model/profile.ts';
 import {
   createServerStatus,
   recordServerStatus,
   type ServerStatus,
-} from '../../../src/model/server-status.ts';
-import { PROFILES } from '../../../src/profiles/index.ts';
-import { redisSentinel } from '../../../src/profiles/redis-sentinel.ts';
-import { assessStop } from '../../../src/quorum/stop/assess-stop.ts';
-import { listens } from '../../links/rows.ts';
-import { scanOnce } from '../../quorum/scans.ts';
-import { fileText } from '../../sockets/kernel-text.ts';
-import { createFakeDependencies } from '../inspection/fake-cluster.ts';
+} from '../../../src/common/model/server-status.ts';
+import { assessStop } from '../../../src/hold/checks/assess-stop.ts';
+import { createStopDecider } from '../../../src/hold/stop-decider.ts';
+import { PROFILES } from '../../../src/systems/index.ts';
+import { redisSentinel } from '../../../src/systems/redis-sentinel/profile.ts';
+import { listens } from '../../agent/connections/rows.ts';
+import { scanOnce } from '../../agent/quorum/scans.ts';
+import { fileText } from '../../agent/sockets/kernel-text.ts';
+import { createFakeDependencies } from '../diagnose/fake-cluster.ts';
 import { buildCluster, writeProcFolder } from './fake-rollout.ts';
 
 const MAJORITY = 'quorum voter-list election confirmed-votes';

@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Kubectl, parseKubectlError } from '../../../src/cli/kubernetes/kubectl.ts';
+import { type Kubectl, parseKubectlError } from '../../../src/cli/kubectl/kubectl.ts';
+import { readRolloutArguments } from '../../../src/cli/rollout/arguments.ts';
 import { createRolloutClusterClient } from '../../../src/cli/rollout/cluster.ts';
-import { readRolloutArguments } from '../../../src/commands/rollout/arguments.ts';
-import { UsageError } from '../../../src/config/usage-error.ts';
-import { blocksStop } from '../../../src/model/stop-checks.ts';
-import { assessStop } from '../../../src/quorum/stop/assess-stop.ts';
+import { UsageError } from '../../../src/common/input/usage-error.ts';
+import { blocksStop } from '../../../src/common/model/stop-checks.ts';
+import { assessStop } from '../../../src/hold/checks/assess-stop.ts';
 import {
   createFakeDependencies,
   type FakeCluster,
   loadCapturedCluster,
   withPod,
-} from '../inspection/fake-cluster.ts';
+} from '../diagnose/fake-cluster.ts';
 
 const loadHealthyCluster = () => loadCapturedCluster('none-basic', 'healthy', 'healthy');
 

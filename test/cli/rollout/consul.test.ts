@@ -1,8 +1,8 @@
 // With `leave_on_terminate`, a replaced Consul server serves for some seconds before it votes again.
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { listens, row } from '../../links/rows.ts';
-import { fileText } from '../../sockets/kernel-text.ts';
+import { listens, row } from '../../agent/connections/rows.ts';
+import { fileText } from '../../agent/sockets/kernel-text.ts';
 import { type FakeMember, runRollout, writeProcFolder } from './fake-rollout.ts';
 
 const LEADER = '10.96.6.12';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { KubectlResult } from '../../../src/cli/kubernetes/kubectl.ts';
-import type { PodObject } from '../../../src/cli/kubernetes/objects.ts';
-import { loadCapturedCluster } from '../inspection/fake-cluster.ts';
+import type { KubectlResult } from '../../../src/cli/kubectl/kubectl.ts';
+import type { PodObject } from '../../../src/cli/kubectl/objects.ts';
+import { loadCapturedCluster } from '../diagnose/fake-cluster.ts';
 import {
   admit,
   fail,

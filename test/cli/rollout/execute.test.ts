@@ -1,20 +1,20 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createDiagnosedProblem } from '../../../src/cli/inspection/analyze/evaluate-member.ts';
+import { createDiagnosedProblem } from '../../../src/cli/diagnose/analyze/evaluate-member.ts';
+import { readRolloutArguments } from '../../../src/cli/rollout/arguments.ts';
 import { type RolloutOptions, RolloutStoppedError } from '../../../src/cli/rollout/engine.ts';
 import { executeRollout } from '../../../src/cli/rollout/execute.ts';
 import type { RolloutRecord } from '../../../src/cli/rollout/record.ts';
 import { isRepairing } from '../../../src/cli/rollout/revision-guard.ts';
 import type { SidecarAnswer } from '../../../src/cli/rollout/sidecar-veto.ts';
 import type { RolloutPod, RolloutState } from '../../../src/cli/rollout/state.ts';
-import { readRolloutArguments } from '../../../src/commands/rollout/arguments.ts';
-import { UsageError } from '../../../src/config/usage-error.ts';
+import { UsageError } from '../../../src/common/input/usage-error.ts';
 import {
   type CheckOutcome,
   failCheck,
   leaveCheckUnknown,
   passCheck,
-} from '../../../src/model/stop-checks.ts';
+} from '../../../src/common/model/stop-checks.ts';
 
 type PodFields = Partial<RolloutPod>;
 const RULE = { kind: 'hub', port: 'quorum', election: 'election' } as const;

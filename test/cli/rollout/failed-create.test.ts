@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Kubectl } from '../../../src/cli/kubernetes/kubectl.ts';
+import type { Kubectl } from '../../../src/cli/kubectl/kubectl.ts';
+import { readRolloutArguments } from '../../../src/cli/rollout/arguments.ts';
 import { createRolloutClusterClient } from '../../../src/cli/rollout/cluster.ts';
 import { executeRollout } from '../../../src/cli/rollout/execute.ts';
-import { readRolloutArguments } from '../../../src/commands/rollout/arguments.ts';
-import { ADDRESSES } from '../../commands/scan/captures.ts';
-import { createFakeDependencies, loadCapturedCluster } from '../inspection/fake-cluster.ts';
+import { createFakeDependencies, loadCapturedCluster } from '../diagnose/fake-cluster.ts';
+import { ADDRESSES } from '../scan/captures.ts';
 import { buildCluster } from './fake-rollout.ts';
 
 function createEvent(reason: string, message: string, minute: number): object {

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import * as z from 'zod';
-import { type KubectlResult, parseKubectlError } from '../../../src/cli/kubernetes/kubectl.ts';
-import { parsePods, parseStatefulSetManifests } from '../../../src/cli/kubernetes/objects.ts';
-import { ADDRESSES } from '../../commands/scan/captures.ts';
-import { loadCapturedCluster } from '../inspection/fake-cluster.ts';
+import { type KubectlResult, parseKubectlError } from '../../../src/cli/kubectl/kubectl.ts';
+import { parsePods, parseStatefulSetManifests } from '../../../src/cli/kubectl/objects.ts';
+import { loadCapturedCluster } from '../diagnose/fake-cluster.ts';
+import { ADDRESSES } from '../scan/captures.ts';
 import { type FakeMember, type RolloutScenario, runRollout } from './fake-rollout.ts';
 
 const FIXTURE = z

@@ -8,14 +8,14 @@ import {
   type Kubectl,
   type KubectlResult,
   parseKubectlError,
-} from '../../../src/cli/kubernetes/kubectl.ts';
-import { type PodObject, parsePods } from '../../../src/cli/kubernetes/objects.ts';
-import { POD_NAME_LABEL } from '../../../src/cli/kubernetes/stateful-set.ts';
+} from '../../../src/cli/kubectl/kubectl.ts';
+import { type PodObject, parsePods } from '../../../src/cli/kubectl/objects.ts';
+import { POD_NAME_LABEL } from '../../../src/cli/kubectl/stateful-set.ts';
+import { readRolloutArguments } from '../../../src/cli/rollout/arguments.ts';
 import { createRolloutClusterClient } from '../../../src/cli/rollout/cluster.ts';
 import { type RolloutDependencies, RolloutStoppedError } from '../../../src/cli/rollout/engine.ts';
 import { executeRollout } from '../../../src/cli/rollout/execute.ts';
 import { checkIfPodMayStop } from '../../../src/cli/rollout/may-stop.ts';
-import { readRolloutArguments } from '../../../src/commands/rollout/arguments.ts';
 import { CAPTURES } from '../../support/captures.ts';
 import {
   createDisruptionBudget,
@@ -26,7 +26,7 @@ import {
   type FakeCluster,
   pod,
   type RecordedPod,
-} from '../inspection/fake-cluster.ts';
+} from '../diagnose/fake-cluster.ts';
 
 export interface FakeMember extends RecordedPod {
   readonly address: string;

@@ -1,7 +1,7 @@
-/** Covers the source that the simulation in safety/lost-sources.test.ts lacks: the Kubernetes objects. */
+/** Covers the source that the simulation in extended/safety/lost-sources.test.ts lacks: the Kubernetes objects. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { NETWORK_POLICY_RESOURCE } from '../../../src/cli/kubernetes/network-policies.ts';
+import { NETWORK_POLICY_RESOURCE } from '../../../src/cli/kubectl/network-policies.ts';
 import { listPlainMembers } from './fake-admission.ts';
 import { type RolloutScenario, runRollout } from './fake-rollout.ts';
 

@@ -1,12 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { readRolloutArguments } from '../../../src/cli/rollout/arguments.ts';
 import { createRolloutClusterClient } from '../../../src/cli/rollout/cluster.ts';
 import { RolloutStoppedError } from '../../../src/cli/rollout/engine.ts';
 import { checkIfPodMayStop } from '../../../src/cli/rollout/may-stop.ts';
 import { parseSidecarChecks } from '../../../src/cli/rollout/sidecar-veto.ts';
-import { readRolloutArguments } from '../../../src/commands/rollout/arguments.ts';
-import { UsageError } from '../../../src/config/usage-error.ts';
-import { ADDRESSES } from '../../commands/scan/captures.ts';
+import { UsageError } from '../../../src/common/input/usage-error.ts';
 import {
   createFakeDependencies,
   type FakeCluster,
@@ -14,7 +13,8 @@ import {
   pod,
   withObjects,
   withPod,
-} from '../inspection/fake-cluster.ts';
+} from '../diagnose/fake-cluster.ts';
+import { ADDRESSES } from '../scan/captures.ts';
 
 const loadHealthyCluster = () => loadCapturedCluster('none-basic', 'healthy', 'healthy');
 

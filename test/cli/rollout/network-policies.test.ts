@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { NETWORK_POLICY_RESOURCE } from '../../../src/cli/kubernetes/network-policies.ts';
+import { NETWORK_POLICY_RESOURCE } from '../../../src/cli/kubectl/network-policies.ts';
+import { serveSentinels } from '../../systems/redis-sentinel/fake-sentinels.ts';
 import {
   createService,
   createTempFolder,
@@ -12,10 +13,9 @@ import {
   runDiagnose,
   withObjects,
   withPod,
-} from '../inspection/fake-cluster.ts';
+} from '../diagnose/fake-cluster.ts';
 import { admit, listPlainMembers, PLAIN, run } from './fake-admission.ts';
 import { buildCluster, type FakeMember, type RolloutScenario, runRollout } from './fake-rollout.ts';
-import { serveSentinels } from './handover/fake-sentinels.ts';
 
 type Connect = NonNullable<RecordedPod['connect']>;
 

@@ -1,8 +1,8 @@
 // A NiFi node opens its ports even if it cannot join, and only NiFi 2 has a status that shows the difference.
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { listens } from '../../links/rows.ts';
-import { fileText } from '../../sockets/kernel-text.ts';
+import { listens } from '../../agent/connections/rows.ts';
+import { fileText } from '../../agent/sockets/kernel-text.ts';
 import { type FakeMember, runRollout, writeProcFolder } from './fake-rollout.ts';
 
 const ADDRESSES = ['10.96.6.10', '10.96.6.11', '10.96.6.12'];

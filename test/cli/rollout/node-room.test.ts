@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { diagnoseAsJson, loadCapturedCluster } from '../inspection/fake-cluster.ts';
+import { diagnoseAsJson, loadCapturedCluster } from '../diagnose/fake-cluster.ts';
 import {
   admit,
   listPlainMembers,

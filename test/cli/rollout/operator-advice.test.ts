@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { runDiagnose } from '../inspection/fake-cluster.ts';
+import { runDiagnose } from '../diagnose/fake-cluster.ts';
 import { listPlainMembers } from './fake-admission.ts';
 import { buildCluster, type RolloutScenario, runRollout } from './fake-rollout.ts';
 

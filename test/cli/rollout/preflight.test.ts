@@ -1,10 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import {
-  amountsSchema,
-  computeUsageMilliUnits,
-} from '../../../src/cli/kubernetes/pod-resources.ts';
+import { amountsSchema, computeUsageMilliUnits } from '../../../src/cli/kubectl/pod-resources.ts';
 import {
   admit,
   fail,

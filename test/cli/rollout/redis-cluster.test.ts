@@ -1,10 +1,10 @@
 // A master without persistence that returns before a failover makes its replica delete all keys.
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { serveRedis } from '../../collectors/server/fake-servers.ts';
-import { listens, row } from '../../links/rows.ts';
-import { fileText } from '../../sockets/kernel-text.ts';
-import { diagnoseAsJson } from '../inspection/fake-cluster.ts';
+import { listens, row } from '../../agent/connections/rows.ts';
+import { serveRedis } from '../../agent/evidence/server/fake-servers.ts';
+import { fileText } from '../../agent/sockets/kernel-text.ts';
+import { diagnoseAsJson } from '../diagnose/fake-cluster.ts';
 import { buildCluster, type FakeMember, runRollout, writeProcFolder } from './fake-rollout.ts';
 
 const SLOTS = ['0-5460', '5461-10922', '10923-16383'];

@@ -1,11 +1,11 @@
 // Each fault in the Kubernetes objects has a case that is certain and refuses, and one that only warns.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { POD_NAME_LABEL } from '../../../src/cli/kubernetes/stateful-set.ts';
-import { createService, diagnoseAsJson } from '../inspection/fake-cluster.ts';
+import { POD_NAME_LABEL } from '../../../src/cli/kubectl/stateful-set.ts';
+import { SENTINEL_CONTAINER, serveSentinels } from '../../systems/redis-sentinel/fake-sentinels.ts';
+import { createService, diagnoseAsJson } from '../diagnose/fake-cluster.ts';
 import { admit, listPlainMembers, PLAIN, run } from './fake-admission.ts';
 import { buildCluster, type RolloutScenario, runRollout } from './fake-rollout.ts';
-import { SENTINEL_CONTAINER, serveSentinels } from './handover/fake-sentinels.ts';
 
 const MAY_STOP = '--may-stop=zookeeper-1';
 const STARTED = '2026-06-01T00:00:00Z';

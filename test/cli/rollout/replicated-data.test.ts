@@ -2,18 +2,18 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { elasticsearch } from '../../../src/profiles/elasticsearch.ts';
-import { kafkaKraft } from '../../../src/profiles/kafka-kraft.ts';
-import { rabbitmq } from '../../../src/profiles/rabbitmq.ts';
-import { listens, row } from '../../links/rows.ts';
+import { elasticsearch } from '../../../src/systems/elasticsearch/profile.ts';
+import { kafkaKraft } from '../../../src/systems/kafka-kraft/profile.ts';
+import { rabbitmq } from '../../../src/systems/rabbitmq/profile.ts';
+import { listens, row } from '../../agent/connections/rows.ts';
+import { fileText } from '../../agent/sockets/kernel-text.ts';
+import { CAPTURES } from '../../support/captures.ts';
 import {
   readShardHealth,
   THREE_VOTERS,
   WITH_MASTER,
   WITHOUT_MASTER,
-} from '../../profiles/shard-health.ts';
-import { fileText } from '../../sockets/kernel-text.ts';
-import { CAPTURES } from '../../support/captures.ts';
+} from '../../systems/elasticsearch/shard-health.ts';
 import {
   type FakeMember,
   type RolloutScenario,

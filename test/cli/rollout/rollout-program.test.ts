@@ -3,11 +3,11 @@ import { spawn } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { writeKubectl } from '../cli/inspection/kubectl-executable.ts';
-import { buildCluster } from '../cli/rollout/fake-rollout.ts';
-import { serveSentinels } from '../cli/rollout/handover/fake-sentinels.ts';
-import { buildProgram } from '../support/built-program.ts';
-import { waitForExit } from '../support/programs.ts';
+import { buildProgram } from '../../support/built-program.ts';
+import { waitForExit } from '../../support/programs.ts';
+import { serveSentinels } from '../../systems/redis-sentinel/fake-sentinels.ts';
+import { writeKubectl } from '../diagnose/kubectl-executable.ts';
+import { buildCluster } from './fake-rollout.ts';
 
 const built = buildProgram();
 /** This kubectl fails if it leads a process group, as one does whose credential plugin needs the terminal. */

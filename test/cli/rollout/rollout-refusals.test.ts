@@ -5,20 +5,15 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { type TestContext, test } from 'node:test';
-import type { Socket } from '../../src/model/socket.ts';
-import { writeKubectl } from '../cli/inspection/kubectl-executable.ts';
-import { buildCluster } from '../cli/rollout/fake-rollout.ts';
-import {
-  EPHEMERAL,
-  listDeletedClaims,
-  listMembers,
-  PERSISTENT,
-} from '../cli/rollout/stored-members.ts';
-import { serveTcp } from '../collectors/server/fake-servers.ts';
-import { startFakeZooKeeper } from '../collectors/zookeeper/fake-zookeeper.ts';
-import { listens } from '../links/rows.ts';
-import { buildProgram } from '../support/built-program.ts';
-import { waitForExit } from '../support/programs.ts';
+import type { Socket } from '../../../src/common/model/socket.ts';
+import { listens } from '../../agent/connections/rows.ts';
+import { serveTcp } from '../../agent/evidence/server/fake-servers.ts';
+import { buildProgram } from '../../support/built-program.ts';
+import { waitForExit } from '../../support/programs.ts';
+import { startFakeZooKeeper } from '../../systems/zookeeper/status/fake-zookeeper.ts';
+import { writeKubectl } from '../diagnose/kubectl-executable.ts';
+import { buildCluster } from './fake-rollout.ts';
+import { EPHEMERAL, listDeletedClaims, listMembers, PERSISTENT } from './stored-members.ts';
 
 const built = buildProgram();
 

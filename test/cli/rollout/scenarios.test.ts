@@ -2,20 +2,20 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { buildResponse } from '../../collectors/envoy/fake-admin.ts';
-import {
-  startFakeZooKeeper,
-  type ZooKeeperSettings,
-} from '../../collectors/zookeeper/fake-zookeeper.ts';
-import { listens, row } from '../../links/rows.ts';
+import { listens, row } from '../../agent/connections/rows.ts';
+import { buildResponse } from '../../agent/evidence/mesh/fake-admin.ts';
 import {
   buildAdminResponses,
   formatProcTables,
   readIstioCaptures,
-} from '../../report/istio-captures.ts';
-import { fileText } from '../../sockets/kernel-text.ts';
+} from '../../agent/report/istio-captures.ts';
+import { fileText } from '../../agent/sockets/kernel-text.ts';
 import { CAPTURES } from '../../support/captures.ts';
-import { diagnoseAsJson } from '../inspection/fake-cluster.ts';
+import {
+  startFakeZooKeeper,
+  type ZooKeeperSettings,
+} from '../../systems/zookeeper/status/fake-zookeeper.ts';
+import { diagnoseAsJson } from '../diagnose/fake-cluster.ts';
 import {
   buildCluster,
   type FakeMember,

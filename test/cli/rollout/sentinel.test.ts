@@ -1,9 +1,9 @@
 // These tests cover pods that run both Redis and Sentinel, whose votes say nothing about the keys.
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { serveRedis } from '../../collectors/server/fake-servers.ts';
-import { listens, row } from '../../links/rows.ts';
-import { fileText } from '../../sockets/kernel-text.ts';
+import { listens, row } from '../../agent/connections/rows.ts';
+import { serveRedis } from '../../agent/evidence/server/fake-servers.ts';
+import { fileText } from '../../agent/sockets/kernel-text.ts';
 import { type FakeMember, runRollout, writeProcFolder } from './fake-rollout.ts';
 
 const ADDRESSES = ['10.96.8.10', '10.96.6.11', '10.96.7.10'];

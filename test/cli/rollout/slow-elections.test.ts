@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { readRolloutArguments } from '../../../src/cli/rollout/arguments.ts';
 import { createRolloutClusterClient } from '../../../src/cli/rollout/cluster.ts';
 import { selectPods } from '../../../src/cli/rollout/selection.ts';
 import { findSlowElectionRefusal } from '../../../src/cli/rollout/slow-elections.ts';
-import { readRolloutArguments } from '../../../src/commands/rollout/arguments.ts';
-import { readEnvoyFixture } from '../../collectors/envoy/fixture.ts';
-import { ADDRESSES } from '../../commands/scan/captures.ts';
-import { createFakeDependencies, loadCapturedCluster, pod } from '../inspection/fake-cluster.ts';
+import { readEnvoyFixture } from '../../agent/evidence/mesh/fixture.ts';
+import { createFakeDependencies, loadCapturedCluster, pod } from '../diagnose/fake-cluster.ts';
+import { ADDRESSES } from '../scan/captures.ts';
 
 const FIXTURES = Object.entries({
   '/server_info': 'server_info',

@@ -1,8 +1,8 @@
 /** Builds three ZooKeeper members with a choice of volumes, in or out of their quorum. */
 import type { TestContext } from 'node:test';
-import type { Socket } from '../../../src/model/socket.ts';
-import { listens, row } from '../../links/rows.ts';
-import { fileText } from '../../sockets/kernel-text.ts';
+import type { Socket } from '../../../src/common/model/socket.ts';
+import { listens, row } from '../../agent/connections/rows.ts';
+import { fileText } from '../../agent/sockets/kernel-text.ts';
 import { type FakeMember, writeProcFolder } from './fake-rollout.ts';
 
 const ADDRESSES = ['10.96.8.10', '10.96.6.11', '10.96.7.10'] as const;

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { dispatchCommand } from '../../../src/commands/dispatch.ts';
-import type { HostReport } from '../../../src/model/report.ts';
-import { multiHostReportSchema, reportSchema } from '../../../src/model/report-schema.ts';
+import type { HostReport } from '../../../src/common/model/report.ts';
+import { multiHostReportSchema, reportSchema } from '../../../src/common/model/report-schema.ts';
+import { dispatchCommand } from '../../../src/dispatch.ts';
 
 /** The expected result of scanning a listing. */
 export interface Expectation {

@@ -1,22 +1,22 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { stripVTControlCharacters } from 'node:util';
+import { buildEnsembleView } from '../../../src/agent/quorum/ensemble/view.ts';
 import {
   chooseHeadlineLeaders,
   formatEnsembleTable,
-} from '../../../src/commands/shared/ensemble-table.ts';
-import { cassandra } from '../../../src/profiles/cassandra.ts';
-import { elasticsearch } from '../../../src/profiles/elasticsearch.ts';
-import { zookeeper } from '../../../src/profiles/zookeeper.ts';
-import { buildEnsembleView } from '../../../src/quorum/ensemble/view.ts';
-import { createLeaderReport } from '../../http/sample-report.ts';
-import { scanOnce } from '../../quorum/scans.ts';
+} from '../../../src/cli/shared/ensemble-table.ts';
+import { cassandra } from '../../../src/systems/cassandra/profile.ts';
+import { elasticsearch } from '../../../src/systems/elasticsearch/profile.ts';
+import { zookeeper } from '../../../src/systems/zookeeper/profile.ts';
+import { createLeaderReport } from '../../agent/http/sample-report.ts';
+import { scanOnce } from '../../agent/quorum/scans.ts';
 import {
   buildDocument,
   buildEvidence,
   capturedDocument,
   capturedReports,
-} from '../../report/captured-ensemble.ts';
+} from '../../agent/report/captured-ensemble.ts';
 
 const PLAIN = { colour: false, width: 100 };
 

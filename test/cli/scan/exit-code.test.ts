@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { getEnsembleExitCode, getMemberExitCode } from '../../../src/commands/scan/scan.ts';
-import type { Report } from '../../../src/model/report.ts';
+import { getEnsembleExitCode, getMemberExitCode } from '../../../src/cli/scan/scan.ts';
+import type { Report } from '../../../src/common/model/report.ts';
 import {
   createBlankReport,
   createLeaderReport,
   createLookingReport,
-} from '../../http/sample-report.ts';
+} from '../../agent/http/sample-report.ts';
 
 type Verdict = Report['ensemble']['verdict'];
 

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import type { Report } from '../../../src/model/report.ts';
-import { reportSchema } from '../../../src/model/report-schema.ts';
+import type { Report } from '../../../src/common/model/report.ts';
+import { reportSchema } from '../../../src/common/model/report-schema.ts';
 import { readExpectation, scanInput } from './cases.ts';
 
 const HEAD =

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { dispatchCommand } from '../../../src/commands/dispatch.ts';
-import { reportSchema } from '../../../src/model/report-schema.ts';
-import { startFakeAdmin } from '../../collectors/envoy/fake-admin.ts';
+import { reportSchema } from '../../../src/common/model/report-schema.ts';
+import { dispatchCommand } from '../../../src/dispatch.ts';
+import { startFakeAdmin } from '../../agent/evidence/mesh/fake-admin.ts';
 
 const CASES = new URL('../../fixtures/envoy/istiod/', import.meta.url);
 

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import type { Report } from '../../../src/model/report.ts';
+import type { Report } from '../../../src/common/model/report.ts';
 import { buildProgram } from '../../support/built-program.ts';
 import { CAPTURES } from '../../support/captures.ts';
 import { scan } from './cases.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { formatScanTable } from '../../../src/commands/scan/scan-table.ts';
-import type { Report } from '../../../src/model/report.ts';
-import { createLeaderReport } from '../../http/sample-report.ts';
-import { TCP_INFO as HEALTHY } from '../../links/tcp-info.ts';
+import { formatScanTable } from '../../../src/cli/scan/scan-table.ts';
+import type { Report } from '../../../src/common/model/report.ts';
+import { TCP_INFO as HEALTHY } from '../../agent/connections/tcp-info.ts';
+import { createLeaderReport } from '../../agent/http/sample-report.ts';
 
 const TCP_INFO = { ...HEALTHY, lastHeardMs: 640, rttMs: 0.47 };
 

@@ -3,11 +3,11 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { dispatchCommand } from '../../../src/commands/dispatch.ts';
-import type { Report } from '../../../src/model/report.ts';
-import { reportSchema } from '../../../src/model/report-schema.ts';
-import { member, POD, row } from '../../links/rows.ts';
-import { fileText } from '../../sockets/kernel-text.ts';
+import type { Report } from '../../../src/common/model/report.ts';
+import { reportSchema } from '../../../src/common/model/report-schema.ts';
+import { dispatchCommand } from '../../../src/dispatch.ts';
+import { member, POD, row } from '../../agent/connections/rows.ts';
+import { fileText } from '../../agent/sockets/kernel-text.ts';
 import { ADDRESSES, buildCaptureArguments, CAPTURES, ROWS } from './captures.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'quorum-probe-scan-'));

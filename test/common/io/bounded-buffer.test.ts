@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { createBoundedBuffer } from '../../src/collectors/bounded.ts';
+import { createBoundedBuffer } from '../../../src/common/io/bounded.ts';
 
 test('input within the limit is returned unchanged for any chunk size', async () => {
   await fc.assert(

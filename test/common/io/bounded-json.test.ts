@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { parseBoundedJson } from '../../src/collectors/bounded.ts';
+import { parseBoundedJson } from '../../../src/common/io/bounded.ts';
 
 const MAX_VALUES = 100_000;
 

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { watchFiles } from '../../src/collectors/file-watcher.ts';
+import { watchFiles } from '../../../src/common/io/file-watcher.ts';
 
 /** A settings file that names a certificate. */
 function writeTwoFiles(t: TestContext): { settings: string; certificate: string } {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as z from 'zod';
-import { reportSchema } from '../../src/model/report-schema.ts';
+import { reportSchema } from '../../../src/common/model/report-schema.ts';
 
 test('the report schema is a JSON Schema object that names the contract fields', () => {
   const schema = z.toJSONSchema(reportSchema) as { type: string; required: string[] };

@@ -7,7 +7,7 @@ import {
   listVoterWeights,
   listWeightedVoters,
   type VoteWeights,
-} from '../../src/model/vote-weights.ts';
+} from '../../../src/common/model/vote-weights.ts';
 
 function createWeights(...groups: readonly Record<string, number>[]): VoteWeights {
   return {

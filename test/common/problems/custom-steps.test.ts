@@ -2,11 +2,16 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { needsRebuild, readLogSteps } from '../../src/cli/problems/problem-steps.ts';
-import type { RepairState } from '../../src/problems/repair-state.ts';
-import { selectSteps } from '../../src/problems/select-steps.ts';
-import { createStep, hasAction, type Step, type Steps } from '../../src/problems/steps.ts';
-import { PROFILES_WITH_LOGS } from '../../src/profiles/logs/index.ts';
+import { needsRebuild, readLogSteps } from '../../../src/cli/diagnose/problems/problem-steps.ts';
+import type { RepairState } from '../../../src/common/problems/repair-state.ts';
+import { selectSteps } from '../../../src/common/problems/select-steps.ts';
+import {
+  createStep,
+  hasAction,
+  type Step,
+  type Steps,
+} from '../../../src/common/problems/steps.ts';
+import { PROFILES_WITH_LOGS } from '../../../src/systems/logs.ts';
 import { LOST, PRESENT } from './remedy-catalogue.ts';
 
 const ALL_DAMAGED: RepairState = { ...LOST, intact: [], candidates: [] };

@@ -1,14 +1,14 @@
 // Lists every built-in remedy as steps, and describes the states in which the tests select among them.
 import assert from 'node:assert/strict';
-import { CAUSE_REMEDIES } from '../../src/cli/problems/cause-remedies.ts';
-import { readProblemSteps } from '../../src/cli/problems/problem-steps.ts';
-import { FINDING_REMEDIES, FINDING_STEPS } from '../../src/problems/finding-remedies.ts';
-import type { PodState, RepairState } from '../../src/problems/repair-state.ts';
-import { fillInSteps, type Steps } from '../../src/problems/steps.ts';
-import { PROFILES_WITH_LOGS } from '../../src/profiles/logs/index.ts';
-import { buildDivergenceFinding } from '../../src/report/findings/divergence.ts';
-import { listStaleAddressSteps } from '../../src/report/findings/stale-addresses.ts';
-import { readSignatureSteps } from '../../src/report/text-remedies.ts';
+import { buildDivergenceFinding } from '../../../src/agent/report/findings/divergence.ts';
+import { listStaleAddressSteps } from '../../../src/agent/report/findings/stale-addresses.ts';
+import { readSignatureSteps } from '../../../src/agent/report/text-remedies.ts';
+import { CAUSE_REMEDIES } from '../../../src/cli/diagnose/problems/cause-remedies.ts';
+import { readProblemSteps } from '../../../src/cli/diagnose/problems/problem-steps.ts';
+import { FINDING_REMEDIES, FINDING_STEPS } from '../../../src/common/problems/finding-remedies.ts';
+import type { PodState, RepairState } from '../../../src/common/problems/repair-state.ts';
+import { fillInSteps, type Steps } from '../../../src/common/problems/steps.ts';
+import { PROFILES_WITH_LOGS } from '../../../src/systems/logs.ts';
 
 export interface CatalogueEntry {
   /** The name of the profile, or an empty string for a remedy that all systems share. */

@@ -2,18 +2,18 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readProblemSteps } from '../../src/cli/problems/problem-steps.ts';
-import { createGeneralState, type RepairState } from '../../src/problems/repair-state.ts';
-import { listPartitionSteps, selectDeletable } from '../../src/problems/restart-steps.ts';
-import { selectSteps } from '../../src/problems/select-steps.ts';
+import { readProblemSteps } from '../../../src/cli/diagnose/problems/problem-steps.ts';
+import { createGeneralState, type RepairState } from '../../../src/common/problems/repair-state.ts';
+import { listPartitionSteps, selectDeletable } from '../../../src/common/problems/restart-steps.ts';
+import { selectSteps } from '../../../src/common/problems/select-steps.ts';
 import {
   getEffect,
   hasAction,
   joinSentences,
   type Step,
   type Steps,
-} from '../../src/problems/steps.ts';
-import { PROFILES } from '../../src/profiles/index.ts';
+} from '../../../src/common/problems/steps.ts';
+import { PROFILES } from '../../../src/systems/index.ts';
 import {
   type CatalogueEntry,
   createPod,

@@ -2,10 +2,15 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { RepairState } from '../../src/problems/repair-state.ts';
-import { selectSteps } from '../../src/problems/select-steps.ts';
-import { getEffect, hasAction, joinSentences, type Steps } from '../../src/problems/steps.ts';
-import { findAwaited } from '../../src/problems/waiting.ts';
+import type { RepairState } from '../../../src/common/problems/repair-state.ts';
+import { selectSteps } from '../../../src/common/problems/select-steps.ts';
+import {
+  getEffect,
+  hasAction,
+  joinSentences,
+  type Steps,
+} from '../../../src/common/problems/steps.ts';
+import { findAwaited } from '../../../src/common/problems/waiting.ts';
 import { type CatalogueEntry, LOST, REMEDY_CATALOGUE } from './remedy-catalogue.ts';
 
 function fit(

@@ -1,10 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { createHttpAdapter } from '../../src/collectors/server/http.ts';
-import { etcd } from '../../src/profiles/etcd.ts';
-import { compileProfilePattern, PatternTimeoutError } from '../../src/util/profile-pattern.ts';
-import { serveResponses } from '../collectors/server/fake-servers.ts';
+import { createHttpAdapter } from '../../../src/agent/evidence/server/http.ts';
+import {
+  compileProfilePattern,
+  PatternTimeoutError,
+} from '../../../src/common/util/profile-pattern.ts';
+import { etcd } from '../../../src/systems/etcd/profile.ts';
+import { serveResponses } from '../../agent/evidence/server/fake-servers.ts';
 
 const SENTENCE = 'the member is waiting for the leader to send a snapshot of the database.';
 const SEARCH = { matchesWhole: false, isBuiltIn: false };

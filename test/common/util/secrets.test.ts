@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { maskSecrets, quoteUntrustedLine } from '../../src/util/secrets.ts';
-import { sanitizeLine } from '../../src/util/terminal.ts';
+import { maskSecrets, quoteUntrustedLine } from '../../../src/common/util/secrets.ts';
+import { sanitizeLine } from '../../../src/common/util/terminal.ts';
 
 /** Each `%` stands for the secret. */
 const WITH_SECRET = [

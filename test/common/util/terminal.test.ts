@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { formatHealthText } from '../../src/http/health.ts';
+import { formatHealthText } from '../../../src/agent/http/health.ts';
 import {
   applyStyle,
   escapeControlCharacters,
   sanitizeLine,
   stripEscapeSequences,
-} from '../../src/util/terminal.ts';
-import { maskUrlPasswords } from '../../src/util/url-passwords.ts';
-import { assertWithin } from '../support/timing.ts';
+} from '../../../src/common/util/terminal.ts';
+import { maskUrlPasswords } from '../../../src/common/util/url-passwords.ts';
+import { assertWithin } from '../../support/timing.ts';
 
 const CONTROLS = '\u001b[2J\u001b]0;title\u0007\u009b\u202e\r\0';
 

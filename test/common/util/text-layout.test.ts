@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { chooseLineWidth, wrapTextToWidth } from '../../src/util/text-layout.ts';
+import { chooseLineWidth, wrapTextToWidth } from '../../../src/common/util/text-layout.ts';
 
 test('the line width follows the terminal between 50 and 100 columns, and defaults to 100', () => {
   assert.equal(chooseLineWidth(undefined, undefined), 100);

@@ -10,7 +10,7 @@
  */
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { markdown } from '../../bench/table.ts';
+import { markdown } from '../../extended/bench/table.ts';
 import { deployFolder } from '../render.ts';
 import { listRandomRuns } from './input-series.ts';
 import { listLeaderChanges } from './leader-changes.ts';

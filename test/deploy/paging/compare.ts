@@ -13,7 +13,7 @@
  */
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { markdown } from '../../bench/table.ts';
+import { markdown } from '../../extended/bench/table.ts';
 import { deployFolder } from '../render.ts';
 import { listHistories } from './all-histories.ts';
 import { listRuns } from './input-series.ts';

@@ -1,6 +1,6 @@
 /** The states of an ensemble of three pods, second by second, on which the paging rules are scored. */
-import type { FindingCode } from '../../../src/problems/findings.ts';
-import type { OutageReason } from '../../../src/problems/outage-reasons.ts';
+import type { FindingCode } from '../../../src/common/problems/findings.ts';
+import type { OutageReason } from '../../../src/common/problems/outage-reasons.ts';
 
 /** What a sidecar sees in one second. */
 export interface Member {

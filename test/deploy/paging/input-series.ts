@@ -1,5 +1,5 @@
 /** Scrapes a history as a stack would, and formats the samples for `promtool test rules`. */
-import type { InputSeries } from '../../lab/accuracy/alerts/series.ts';
+import type { InputSeries } from '../../extended/lab/accuracy/alerts/series.ts';
 import type { History } from './history.ts';
 import { createRandom } from './random.ts';
 import { type Samples, simulatePod } from './sidecar-model.ts';

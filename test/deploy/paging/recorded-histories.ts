@@ -1,8 +1,8 @@
 /** Converts the recordings of real ensembles to histories. Their writes say when the outage was. */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { loadRecording, type Scrape } from '../../lab/accuracy/alerts/recording.ts';
-import { findOutages } from '../../lab/accuracy/alerts/score.ts';
+import { loadRecording, type Scrape } from '../../extended/lab/accuracy/alerts/recording.ts';
+import { findOutages } from '../../extended/lab/accuracy/alerts/score.ts';
 import { resolveTestPath } from '../../runner/parts.ts';
 import {
   defineHarmless,

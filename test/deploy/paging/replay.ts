@@ -1,7 +1,7 @@
 /** Serves histories in real time, as scrape targets on loopback. Each has its index as its namespace. */
 import { basename, dirname } from 'node:path/posix';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { serveTargets } from '../../fleet/targets.ts';
+import { serveTargets } from '../../extended/fleet/targets.ts';
 import type { Alert, Prometheus } from '../../support/prometheus.ts';
 import { maintainTargetFile } from '../../support/target-file.ts';
 import type { History } from './history.ts';

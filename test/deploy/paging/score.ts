@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { parse } from 'yaml';
 import * as z from 'zod';
-import { queryAtEachEvaluation } from '../../lab/accuracy/alerts/evaluate.ts';
-import { type Evaluation, scorePages } from '../../lab/accuracy/alerts/score.ts';
+import { queryAtEachEvaluation } from '../../extended/lab/accuracy/alerts/evaluate.ts';
+import { type Evaluation, scorePages } from '../../extended/lab/accuracy/alerts/score.ts';
 import type { History } from './history.ts';
 import { buildInputSeries, type Run, STEP_SECONDS } from './input-series.ts';
 import type { Rule, Stack } from './stacks.ts';

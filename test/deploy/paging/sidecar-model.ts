@@ -1,12 +1,12 @@
 /** Turns what a sidecar sees into its series. The timers are the product's own. */
-import { ALWAYS_EXPORTED_FINDINGS } from '../../../src/http/metrics/member.ts';
-import { ENDED_SERIES_MS } from '../../../src/http/metrics.ts';
-import { listFindingCodes } from '../../../src/problems/findings.ts';
+import { ALWAYS_EXPORTED_FINDINGS } from '../../../src/agent/http/metrics/member.ts';
+import { ENDED_SERIES_MS } from '../../../src/agent/http/metrics.ts';
 import {
   IDLE_OUTAGE_TIMER,
   isOutage,
   updateOutageTimer,
-} from '../../../src/quorum/outage-timer.ts';
+} from '../../../src/agent/quorum/outage-timer.ts';
+import { listFindingCodes } from '../../../src/common/problems/findings.ts';
 import type { History, Member } from './history.ts';
 
 export type Release = 'current' | '0.10.0';

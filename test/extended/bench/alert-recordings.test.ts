@@ -1,14 +1,14 @@
-/** Scores the shipped rules on recordings of real ensembles. test/lab/README.md says how to add one. */
+/** Scores the shipped rules on recordings of real ensembles. test/extended/lab/README.md says how to add one. */
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { deployFolder } from '../deploy/render.ts';
+import { deployFolder } from '../../deploy/render.ts';
+import { resolveTestPath } from '../../runner/parts.ts';
+import { skipWithout } from '../../support/tools.ts';
 import { evaluateRules } from '../lab/accuracy/alerts/evaluate.ts';
 import { loadRecording } from '../lab/accuracy/alerts/recording.ts';
 import { findOutages, scorePages } from '../lab/accuracy/alerts/score.ts';
-import { resolveTestPath } from '../runner/parts.ts';
-import { skipWithout } from '../support/tools.ts';
 
 const skip = skipWithout('promtool');
 const FOLDER = resolveTestPath('fixtures/alerts');

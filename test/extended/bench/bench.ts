@@ -5,11 +5,11 @@
 import { existsSync } from 'node:fs';
 import { cpus, release } from 'node:os';
 import { parseArgs } from 'node:util';
-import { BUILT_PROGRAM } from '../demo/agent.ts';
+import { BUILT_PROGRAM } from '../../demo/agent.ts';
+import { skipWithout } from '../../support/tools.ts';
 import { measureAccuracy } from '../lab/accuracy/benchmark.ts';
 import { ACCURACY_FLAGS, ACCURACY_HELP, parseAccuracyOptions } from '../lab/accuracy/options.ts';
 import { formatSummary } from '../lab/accuracy/summary.ts';
-import { skipWithout } from '../support/tools.ts';
 import { benchBusyServers } from './busy.ts';
 import { checkCpuCgroupSupport } from './cpu-cgroup.ts';
 import { benchFleet } from './fleet.ts';

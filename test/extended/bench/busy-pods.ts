@@ -1,7 +1,12 @@
 /** Builds pods whose stand-in server is a healthy member of three, and has many idle clients. */
-import { ZOOKEEPER_PORTS } from '../demo/stand-in.ts';
+import { ZOOKEEPER_PORTS } from '../../demo/stand-in.ts';
+import {
+  buildTestProgramCommand,
+  type Program,
+  run,
+  startProgram,
+} from '../../support/programs.ts';
 import type { Fabric, Pod } from '../lab/harness/fabric.ts';
-import { buildTestProgramCommand, type Program, run, startProgram } from '../support/programs.ts';
 import { connectCrowd, PROXY, ROUTE_TO_OUTSIDE } from './crowd.ts';
 import { buildImageCommand, inNamespace } from './groups.ts';
 
@@ -59,7 +64,7 @@ export async function startBusyPods(fabric: Fabric, pods: readonly BusyPod[]): P
 }
 
 async function startStandIn({ namespace }: Fabric | Pod, ...args: string[]): Promise<Program> {
-  const command = buildTestProgramCommand('bench/busy-stand-in.ts', ...args);
+  const command = buildTestProgramCommand('extended/bench/busy-stand-in.ts', ...args);
   const program = startProgram(inNamespace(namespace)(command));
   await program.nextLine();
   return program;

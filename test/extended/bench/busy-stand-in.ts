@@ -5,11 +5,11 @@
 import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
-import { createFakeAdmin } from '../collectors/envoy/fake-admin.ts';
-import { readEnvoyFixture } from '../collectors/envoy/fixture.ts';
-import { createClientHandler, readClockMs } from '../demo/client-port.ts';
-import { createMember } from '../demo/member.ts';
-import { ZOOKEEPER_PORTS } from '../demo/stand-in.ts';
+import { createFakeAdmin } from '../../agent/evidence/mesh/fake-admin.ts';
+import { readEnvoyFixture } from '../../agent/evidence/mesh/fixture.ts';
+import { createClientHandler, readClockMs } from '../../demo/client-port.ts';
+import { createMember } from '../../demo/member.ts';
+import { ZOOKEEPER_PORTS } from '../../demo/stand-in.ts';
 import { HAZELCAST_PORT } from './busy-pods.ts';
 import { getClientAddress, PEER_ADDRESSES, PROXY } from './crowd.ts';
 import { CLIENT_INTERVAL_MS } from './groups.ts';

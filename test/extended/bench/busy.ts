@@ -1,8 +1,8 @@
 import { loadavg } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Report } from '../../src/model/report.ts';
+import type { Report } from '../../../src/common/model/report.ts';
+import { startProgram } from '../../support/programs.ts';
 import { createFabric, type Fabric } from '../lab/harness/fabric.ts';
-import { startProgram } from '../support/programs.ts';
 import { type BusyPod, buildSidecarCommand, startBusyPods } from './busy-pods.ts';
 import { measureCpuRates } from './cost.ts';
 import {

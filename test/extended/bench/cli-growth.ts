@@ -1,14 +1,14 @@
 // Measures how the CLI's CPU time grows with its input. With another build, it also checks that both print the same.
-// Usage: npm run build && node test/bench/cli-growth.ts [OTHER/dist/main.js]
+// Usage: npm run build && node test/extended/bench/cli-growth.ts [OTHER/dist/main.js]
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseAllDocuments, stringify } from 'yaml';
 
-const ROOT = join(import.meta.dirname, '../..');
+const ROOT = join(import.meta.dirname, '../../..');
 const CPU_LIMIT_SECONDS = 120;
 
-const ENSEMBLE = `${readFileSync(join(ROOT, 'test/cluster/acceptance/manifests/zookeeper.yaml'), 'utf8')}
+const ENSEMBLE = `${readFileSync(join(ROOT, 'test/extended/cluster/acceptance/manifests/zookeeper.yaml'), 'utf8')}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget

@@ -2,9 +2,9 @@
  * `clients.ts INTERVAL_MS ADDRESS…` periodically opens a session with each ZooKeeper server, reads one
  * znode and closes the session. Each session costs the ensemble two commits.
  */
-import { SERVER_REQUEST_LIMITS } from '../../src/collectors/bounded.ts';
-import { openSession } from '../../src/collectors/zookeeper/config-node.ts';
-import { untilStdinEnds } from '../support/programs.ts';
+import { SERVER_REQUEST_LIMITS } from '../../../src/common/io/bounded.ts';
+import { openSession } from '../../../src/systems/zookeeper/status/config-node.ts';
+import { untilStdinEnds } from '../../support/programs.ts';
 
 const [intervalMs, ...addresses] = process.argv.slice(2);
 setInterval(() => {

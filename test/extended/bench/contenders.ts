@@ -1,5 +1,5 @@
 import { networkConnections } from 'systeminformation';
-import { isInstalled } from '../support/tools.ts';
+import { isInstalled } from '../../support/tools.ts';
 import { type Cost, measureCost, measureProgramCost } from './cost.ts';
 import { readBare } from './floor.ts';
 import { scanByNetlink, scanOnce, scanOthersByNetlink } from './socket-scans.ts';

@@ -1,5 +1,5 @@
 /** Opens tens of thousands of idle client connections, which several processes must hold. */
-import { buildTestProgramCommand, type Program, startProgram } from '../support/programs.ts';
+import { buildTestProgramCommand, type Program, startProgram } from '../../support/programs.ts';
 import type { Namespace } from './network.ts';
 
 /** The user, the source address and the inbound port of Istio's proxy. */
@@ -32,7 +32,7 @@ export async function connectCrowd(
     const start = ({ inside, isProxy }: ConnectionEnd, role: string): Program => {
       const end = isProxy ? `proxy-${role}` : role;
       return startProgram(
-        inside(buildTestProgramCommand('bench/holder.ts', end, ...args.map(String))),
+        inside(buildTestProgramCommand('extended/bench/holder.ts', end, ...args.map(String))),
       );
     };
     const accepting = start(server, 'server');

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { skipWithout } from '../support/tools.ts';
+import { skipWithout } from '../../support/tools.ts';
 import { measureFleet } from './fleet.ts';
 
 const skip = skipWithout('prometheus');

@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { buildRuleFile } from '../../deploy/generate/prometheus/rules.ts';
-import { DEFAULT_SETTINGS } from '../../deploy/generate/prometheus/settings.ts';
+import { buildRuleFile } from '../../../deploy/generate/prometheus/rules.ts';
+import { DEFAULT_SETTINGS } from '../../../deploy/generate/prometheus/settings.ts';
+import { type LocalPrometheus, startPrometheus } from '../../support/prometheus.ts';
 import { createFakeFleet, type Fleet } from '../fleet/fleet.ts';
 import { serveTargets } from '../fleet/targets.ts';
-import { type LocalPrometheus, startPrometheus } from '../support/prometheus.ts';
 import { readCpuMs } from './cost.ts';
 import { statusMiB } from './memory.ts';
 import { formatMeasurement, markdown, median } from './table.ts';

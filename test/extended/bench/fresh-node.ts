@@ -1,7 +1,7 @@
 import { chmodSync, copyFileSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { run } from '../support/programs.ts';
+import { run } from '../../support/programs.ts';
 
 /** An uncached copy of Node.js, so that all its pages are charged to the measured cgroup. */
 export interface FreshNode {

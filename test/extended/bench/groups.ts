@@ -2,6 +2,10 @@
 import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { eventually } from '../../support/eventually.ts';
+import { IMAGE_FLAGS, readStartFlags } from '../../support/image-flags.ts';
+import { copyImageFiles } from '../../support/image-layout.ts';
+import { buildTestProgramCommand, run, startProgram } from '../../support/programs.ts';
 import { buildHostnamePrefix } from '../lab/harness/agent.ts';
 import type { Fabric, Pod } from '../lab/harness/fabric.ts';
 import { getPodDnsName, HEADLESS_SERVICE, startResolver } from '../lab/harness/resolver.ts';
@@ -11,10 +15,6 @@ import {
   prepareServer,
   startServer,
 } from '../lab/systems/zookeeper/zookeeper.ts';
-import { eventually } from '../support/eventually.ts';
-import { IMAGE_FLAGS, readStartFlags } from '../support/image-flags.ts';
-import { copyImageFiles } from '../support/image-layout.ts';
-import { buildTestProgramCommand, run, startProgram } from '../support/programs.ts';
 import { PORT } from './pod.ts';
 import type { Setup } from './setups.ts';
 
@@ -129,13 +129,19 @@ export async function startGroup(
 
 export function startRequests(fabric: Fabric, path: string, intervalMs: number, port = PORT): void {
   const urls = listUrls(fabric, path, port);
-  startIn(fabric.namespace, buildTestProgramCommand('bench/prober.ts', `${intervalMs}`, ...urls));
+  startIn(
+    fabric.namespace,
+    buildTestProgramCommand('extended/bench/prober.ts', `${intervalMs}`, ...urls),
+  );
 }
 
 /** Each ZooKeeper server gets a new client session every `intervalMs`. */
 export function startClients({ namespace, pods }: Fabric, intervalMs: number): void {
   const addresses = pods.map(({ address }) => address);
-  startIn(namespace, buildTestProgramCommand('bench/clients.ts', `${intervalMs}`, ...addresses));
+  startIn(
+    namespace,
+    buildTestProgramCommand('extended/bench/clients.ts', `${intervalMs}`, ...addresses),
+  );
 }
 
 export function removeGroup({ fabric }: Pick<Group, 'fabric'>): void {

@@ -8,7 +8,7 @@
  */
 import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
-import { untilStdinEnds } from '../support/programs.ts';
+import { untilStdinEnds } from '../../support/programs.ts';
 import { getClientAddress, PROXY } from './crowd.ts';
 
 const AT_ONCE = 256;

@@ -2,10 +2,10 @@ import { loadavg } from 'node:os';
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { isInstalled } from '../../support/tools.ts';
 import { createFabric, type Fabric, type Pod } from '../lab/harness/fabric.ts';
 import { startInFabric } from '../lab/harness/fabric-program.ts';
 import { PORTS } from '../lab/systems/zookeeper/zookeeper.ts';
-import { isInstalled } from '../support/tools.ts';
 import { measureCpuRates } from './cost.ts';
 import {
   assertServing,
@@ -34,7 +34,7 @@ export interface InstalledPlan {
   readonly durationMs: number;
 }
 
-const CHECKOUT = fileURLToPath(new URL('../..', import.meta.url));
+const CHECKOUT = fileURLToPath(new URL('../../..', import.meta.url));
 const CLIENT_WARM_UP_MS = 20_000;
 const NODE_EXPORTER = 'prometheus-node-exporter';
 /** Debian enables these collectors, which need services that a pod does not have. */
@@ -90,7 +90,12 @@ export async function benchInstalled(plan: InstalledPlan): Promise<string> {
     const idle = await measure(groups, plan.durationMs);
     startClients(fabric, CLIENT_INTERVAL_MS);
     const addresses = fabric.pods.map(({ address }) => address);
-    startInFabric(fabric, 'lab/harness/writer.ts', [`${PORTS.client}`, ...addresses], () => {});
+    startInFabric(
+      fabric,
+      'extended/lab/harness/writer.ts',
+      [`${PORTS.client}`, ...addresses],
+      () => {},
+    );
     await sleep(CLIENT_WARM_UP_MS);
     const busy = await measure(groups, plan.durationMs);
     for (const group of groups) await assertServing(group);

@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { BUILT_PROGRAM } from '../demo/agent.ts';
+import { BUILT_PROGRAM } from '../../demo/agent.ts';
+import { HEAP_LIMIT_MIB, IMAGE_FLAGS } from '../../support/image-flags.ts';
+import { buildTestProgramCommand, startProgram } from '../../support/programs.ts';
 import { LIVE_HEAP, liveHeapMiB, WORST_ORIGIN, worstArguments } from '../load/worst-case.ts';
-import { HEAP_LIMIT_MIB, IMAGE_FLAGS } from '../support/image-flags.ts';
-import { buildTestProgramCommand, startProgram } from '../support/programs.ts';
 import { readCpuMs } from './cost.ts';
 import { type FreshNode, freshNode } from './fresh-node.ts';
 import { type MemoryCgroup, openMemoryCgroup } from './memory-cgroup.ts';
@@ -20,7 +20,7 @@ export interface MemoryPlan {
 export const CONTAINER_LIMIT_MIB = Number(
   /limits:\s+memory: (\d+)Mi/.exec(
     readFileSync(
-      new URL('../../deploy/components/observe/container.yaml', import.meta.url),
+      new URL('../../../deploy/components/observe/container.yaml', import.meta.url),
       'utf8',
     ),
   )?.[1],
@@ -115,7 +115,7 @@ async function measureWorstCasePod(
   const command = [node.path, ...IMAGE_FLAGS, `--import=${LIVE_HEAP}`, program];
   const pod = await openPod(
     cgroup.inside([...command, ...worstArguments()]),
-    buildTestProgramCommand('load/worst-pod.ts'),
+    buildTestProgramCommand('extended/load/worst-pod.ts'),
   );
   try {
     await scrape(pod, 1, WORST_ORIGIN);
@@ -182,7 +182,7 @@ export async function measureLiveHeap(pod: Pod): Promise<number> {
 
 function startReaders(pod: Pod, seconds: number) {
   const program = buildTestProgramCommand(
-    'load/readers.ts',
+    'extended/load/readers.ts',
     WORST_ORIGIN,
     `${READERS}`,
     `${seconds}`,
@@ -200,7 +200,11 @@ async function scrape(
   times: number,
   origin = `http://127.0.0.1:${PORT}`,
 ): Promise<number> {
-  const program = buildTestProgramCommand('bench/scraper.ts', `${origin}/metrics`, `${times}`);
+  const program = buildTestProgramCommand(
+    'extended/bench/scraper.ts',
+    `${origin}/metrics`,
+    `${times}`,
+  );
   const scraper = startProgram(pod.namespace.inside(program));
   return Number(await scraper.nextLine());
 }

@@ -1,5 +1,5 @@
-import { startProgram } from '../support/programs.ts';
-import { isInstalled } from '../support/tools.ts';
+import { startProgram } from '../../support/programs.ts';
+import { isInstalled } from '../../support/tools.ts';
 
 /** An anonymous network namespace, which the kernel removes when its last process exits. */
 export interface Namespace {

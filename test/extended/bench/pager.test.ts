@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { resolveTestPath } from '../../runner/parts.ts';
+import { TimingError } from '../../support/timing.ts';
+import { skipWithout } from '../../support/tools.ts';
 import { assertOnePage, selectScrapes } from '../lab/accuracy/alerts/pager.ts';
 import { loadRecording } from '../lab/accuracy/alerts/recording.ts';
 import { replayRecording } from '../lab/accuracy/alerts/replay.ts';
-import { resolveTestPath } from '../runner/parts.ts';
-import { TimingError } from '../support/timing.ts';
-import { skipWithout } from '../support/tools.ts';
 
 const PAGE = {
   name: 'QuorumLost',

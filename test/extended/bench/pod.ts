@@ -1,6 +1,6 @@
-import { BUILT_PROGRAM, buildAgentArguments } from '../demo/agent.ts';
-import { ZOOKEEPER_PORTS } from '../demo/stand-in.ts';
-import { buildTestProgramCommand, startProgram } from '../support/programs.ts';
+import { BUILT_PROGRAM, buildAgentArguments } from '../../demo/agent.ts';
+import { ZOOKEEPER_PORTS } from '../../demo/stand-in.ts';
+import { buildTestProgramCommand, startProgram } from '../../support/programs.ts';
 import { type Namespace, openNamespace } from './network.ts';
 
 export const MEMBERS = ['127.0.0.11', '127.0.0.12', '127.0.0.13'];
@@ -24,7 +24,7 @@ export interface Pod {
 /** `program` starts the ensemble and prints a line once it is up. */
 export async function openPod(
   command: readonly string[],
-  program = buildTestProgramCommand('bench/ensemble.ts'),
+  program = buildTestProgramCommand('extended/bench/ensemble.ts'),
 ): Promise<Pod> {
   const namespace = await openNamespace();
   const ensemble = startProgram(namespace.inside(program));

@@ -3,7 +3,7 @@
  * does.
  */
 import { get } from 'node:http';
-import { untilStdinEnds } from '../support/programs.ts';
+import { untilStdinEnds } from '../../support/programs.ts';
 
 const KUBELET_HEADERS = { 'User-Agent': 'kube-probe/1.36', Accept: '*/*' };
 

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { buildTestProgramCommand, run, startProgram } from '../../support/programs.ts';
 import { createFabric } from '../lab/harness/fabric.ts';
-import { buildTestProgramCommand, run, startProgram } from '../support/programs.ts';
 import { type CpuCgroup, openCpuCgroup } from './cpu-cgroup.ts';
 import {
   buildProbeCommand,
@@ -91,7 +91,11 @@ async function probeBesideBusyLoops(
     return await Promise.all(
       groups.map(async ({ fabric }) => {
         const urls = listUrls(fabric, '/readyz');
-        const kubelet = buildTestProgramCommand('bench/kubelet.ts', `${durationMs}`, ...urls);
+        const kubelet = buildTestProgramCommand(
+          'extended/bench/kubelet.ts',
+          `${durationMs}`,
+          ...urls,
+        );
         return JSON.parse(await run('ip', ['netns', 'exec', fabric.namespace, ...kubelet]));
       }),
     );

@@ -1,5 +1,10 @@
-import { ZOOKEEPER_PORTS } from '../demo/stand-in.ts';
-import { buildTestProgramCommand, type Program, run, startProgram } from '../support/programs.ts';
+import { ZOOKEEPER_PORTS } from '../../demo/stand-in.ts';
+import {
+  buildTestProgramCommand,
+  type Program,
+  run,
+  startProgram,
+} from '../../support/programs.ts';
 import { BARE_READ_LABEL, CONTENDERS, listMissingPrograms } from './contenders.ts';
 import { connectCrowd, ROUTE_TO_OUTSIDE } from './crowd.ts';
 import { openNamespace } from './network.ts';
@@ -28,7 +33,7 @@ async function measure(sockets: number, rounds: number): Promise<ScanRounds> {
     const server = { inside, address: '127.0.0.1', port: ZOOKEEPER_PORTS.client };
     programs.push(...(await connectCrowd(sockets / 2, { inside }, server)));
     const worker = startProgram(
-      inside(buildTestProgramCommand('bench/scan-rounds.ts', `${rounds}`)),
+      inside(buildTestProgramCommand('extended/bench/scan-rounds.ts', `${rounds}`)),
     );
     programs.push(worker);
     return JSON.parse(await worker.nextLine());

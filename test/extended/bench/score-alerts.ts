@@ -2,14 +2,14 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { deployFolder } from '../deploy/render.ts';
+import { deployFolder } from '../../deploy/render.ts';
 import { evaluateRules } from '../lab/accuracy/alerts/evaluate.ts';
 import { loadRecording, RECORDING_FILE, type Recording } from '../lab/accuracy/alerts/recording.ts';
 import { findOutages, scorePages } from '../lab/accuracy/alerts/score.ts';
 import type { Target } from '../lab/accuracy/alerts/series.ts';
 import { formatAlertTable, type StateResult } from '../lab/accuracy/alerts/summary.ts';
 
-const USAGE = `usage: node test/bench/score-alerts.ts DIR [OPTION...]
+const USAGE = `usage: node test/extended/bench/score-alerts.ts DIR [OPTION...]
   DIR                          one system's folder below the --keep directory of the accuracy benchmark
   --rules TITLE=FILE           also score these rules on the sidecars' metrics
   --server-rules PROFILE=FILE  also score these rules on the metrics of that profile's servers`;

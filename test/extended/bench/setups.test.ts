@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { readSetup, SETUP_MARKERS } from './setups.ts';
 
-const CHECKOUT = fileURLToPath(new URL('../..', import.meta.url));
+const CHECKOUT = fileURLToPath(new URL('../../..', import.meta.url));
 
 test("the benchmark finds the settings and the probes of the README's manifests", () => {
   const plain = readSetup(CHECKOUT, SETUP_MARKERS['without settings']);

@@ -1,15 +1,15 @@
 import { setImmediate as pause } from 'node:timers/promises';
-import { MESH_DETECTION_PORTS, MESH_REDIRECT_PORTS } from '../../src/links/mesh.ts';
-import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import { openNetlink } from '../../src/sockets/netlink.ts';
-import { PROC_NET_TCP_FILES, readProcSocketTables } from '../../src/sockets/proc.ts';
-import { openNetlinkSource } from '../../src/sockets/source.ts';
+import { MESH_DETECTION_PORTS, MESH_REDIRECT_PORTS } from '../../../src/agent/connections/mesh.ts';
+import { openNetlink } from '../../../src/agent/sockets/netlink.ts';
+import { PROC_NET_TCP_FILES, readProcSocketTables } from '../../../src/agent/sockets/proc.ts';
+import { openNetlinkSource } from '../../../src/agent/sockets/source.ts';
 import {
   groupPortsByPurpose,
   type SocketSource,
   type SocketTableReadResult,
-} from '../../src/sockets/table.ts';
-import { createCpuMeter } from '../../src/sockets/timing.ts';
+} from '../../../src/agent/sockets/table.ts';
+import { createCpuMeter } from '../../../src/agent/sockets/timing.ts';
+import { zookeeper } from '../../../src/systems/zookeeper/profile.ts';
 
 const OPTIONS = {
   watched: groupPortsByPurpose(zookeeper, MESH_REDIRECT_PORTS, MESH_DETECTION_PORTS),

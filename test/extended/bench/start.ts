@@ -1,8 +1,8 @@
 import { loadavg } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { startProgram } from '../../support/programs.ts';
 import { createFabric, type Pod } from '../lab/harness/fabric.ts';
-import { startProgram } from '../support/programs.ts';
 import { buildSidecarCommand, startBusyPods } from './busy-pods.ts';
 import { readCpuMs } from './cost.ts';
 import { buildBareCommand, fetchFromPods, inNamespace, removeGroup } from './groups.ts';

@@ -1,6 +1,6 @@
+import { eventually } from '../../support/eventually.ts';
+import { buildTestProgramCommand, run, startProgram } from '../../support/programs.ts';
 import { createFabric, type Fabric } from '../lab/harness/fabric.ts';
-import { eventually } from '../support/eventually.ts';
-import { buildTestProgramCommand, run, startProgram } from '../support/programs.ts';
 import { openCpuCgroup } from './cpu-cgroup.ts';
 import {
   assertServing,
@@ -47,7 +47,7 @@ export async function benchCpuLimits(
     startClients(fabric, CLIENT_INTERVAL_MS);
     startRequests(fabric, '/metrics', 15_000);
     const probe = buildTestProgramCommand(
-      'bench/kubelet.ts',
+      'extended/bench/kubelet.ts',
       `${durationMs}`,
       ...listUrls(fabric, '/readyz'),
     );

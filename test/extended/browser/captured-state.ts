@@ -1,19 +1,19 @@
-import { queryMeshProxy } from '../../src/collectors/envoy/query-once.ts';
-import { EMPTY_ENSEMBLE_HISTORY } from '../../src/http/page/ensemble-history.ts';
-import { EMPTY_TIMELINE } from '../../src/http/page/timeline.ts';
-import type { PageState } from '../../src/http/page/view.ts';
-import type { EnvoyResponse } from '../../src/model/evidence.ts';
-import type { Report } from '../../src/model/report.ts';
-import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import { summarizeEnsembleHealth } from '../../src/quorum/ensemble/summary.ts';
-import { buildEnsembleView } from '../../src/quorum/ensemble/view.ts';
-import { buildResponse } from '../collectors/envoy/fake-admin.ts';
-import { readLoopbackConfiguration } from '../demo/mesh-proxy.ts';
-import { ZOOKEEPER_PORTS } from '../demo/stand-in.ts';
-import { NOW, NOW_MS } from '../http/page/states.ts';
-import { listByName, scanCapture } from '../quorum/scans.ts';
-import { answered, PODS } from '../report/captured-ensemble.ts';
-import { CAPTURES } from '../support/captures.ts';
+import { queryMeshProxy } from '../../../src/agent/evidence/mesh/query-once.ts';
+import { summarizeEnsembleHealth } from '../../../src/agent/quorum/ensemble/summary.ts';
+import { buildEnsembleView } from '../../../src/agent/quorum/ensemble/view.ts';
+import type { EnvoyResponse } from '../../../src/common/model/evidence.ts';
+import type { Report } from '../../../src/common/model/report.ts';
+import { EMPTY_ENSEMBLE_HISTORY } from '../../../src/page/ensemble-history.ts';
+import { EMPTY_TIMELINE } from '../../../src/page/timeline.ts';
+import type { PageState } from '../../../src/page/view.ts';
+import { zookeeper } from '../../../src/systems/zookeeper/profile.ts';
+import { buildResponse } from '../../agent/evidence/mesh/fake-admin.ts';
+import { listByName, scanCapture } from '../../agent/quorum/scans.ts';
+import { answered, PODS } from '../../agent/report/captured-ensemble.ts';
+import { readLoopbackConfiguration } from '../../demo/mesh-proxy.ts';
+import { ZOOKEEPER_PORTS } from '../../demo/stand-in.ts';
+import { NOW, NOW_MS } from '../../page/states.ts';
+import { CAPTURES } from '../../support/captures.ts';
 
 const MEMBERS = PODS.map((_, pod) => `zk-${pod}.zk-headless.prod.svc.cluster.local`);
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import axe from 'axe-core';
 import { type Browser, type BrowserContextOptions, chromium, type Page } from 'playwright-core';
-import { skipWithout, toolPath } from '../support/tools.ts';
+import { skipWithout, toolPath } from '../../support/tools.ts';
 
 /** The reason for skipping the browser tests, or `false` if Chromium is installed. */
 export const skip = skipWithout('chromium');

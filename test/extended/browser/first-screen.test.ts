@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import type { Browser, Locator, Page } from 'playwright-core';
-import { recordEnsemble } from '../../src/http/page/ensemble-history.ts';
-import type { PageState } from '../../src/http/page/view.ts';
-import { STATES } from '../http/page/states.ts';
+import { recordEnsemble } from '../../../src/page/ensemble-history.ts';
+import type { PageState } from '../../../src/page/view.ts';
+import { STATES } from '../../page/states.ts';
 import { loadState } from './captured-state.ts';
 import { launch, openPage, skip } from './chromium.ts';
 import { type PageServer, servePage } from './page-server.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, type TestContext, test } from 'node:test';
 import type { Browser, Page } from 'playwright-core';
-import { createFaviconUrl } from '../../src/http/page/icons.ts';
-import type { StreamLimits } from '../../src/http/page/stream.ts';
-import { STATES } from '../http/page/states.ts';
+import { createFaviconUrl } from '../../../src/page/icons.ts';
+import type { StreamLimits } from '../../../src/page/stream.ts';
+import { STATES } from '../../page/states.ts';
 import { findAccessibilityViolations, launch, openPage, skip } from './chromium.ts';
 import { type PageServer, servePage } from './page-server.ts';
 

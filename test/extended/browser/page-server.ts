@@ -2,12 +2,12 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { Socket } from 'node:net';
 import express from 'express';
-import { createPageRouter } from '../../src/http/page/router.ts';
-import { STREAM_LIMITS, type StreamLimits } from '../../src/http/page/stream.ts';
-import type { PageState } from '../../src/http/page/view.ts';
-import { createRunbookRouter } from '../../src/http/runbook/router.ts';
-import { createFakePageView, type FakeView } from '../http/page/fake-view.ts';
-import { NOW_MS } from '../http/page/states.ts';
+import { createPageRouter } from '../../../src/page/router.ts';
+import { createRunbookRouter } from '../../../src/page/runbook/router.ts';
+import { STREAM_LIMITS, type StreamLimits } from '../../../src/page/stream.ts';
+import type { PageState } from '../../../src/page/view.ts';
+import { createFakePageView, type FakeView } from '../../page/fake-view.ts';
+import { NOW_MS } from '../../page/states.ts';
 
 export interface PageServer extends FakeView {
   readonly url: string;

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import type { Browser, Page } from 'playwright-core';
-import type { PageState } from '../../src/http/page/view.ts';
-import { HOSTILE, hostileState } from '../http/page/hostile.ts';
-import { createLeaderState, longNames, NOW_MS, STATES } from '../http/page/states.ts';
+import type { PageState } from '../../../src/page/view.ts';
+import { HOSTILE, hostileState } from '../../page/hostile.ts';
+import { createLeaderState, longNames, NOW_MS, STATES } from '../../page/states.ts';
 import { loadState } from './captured-state.ts';
 import { findAccessibilityViolations, launch, openPage, skip } from './chromium.ts';
 import { type PageServer, servePage } from './page-server.ts';

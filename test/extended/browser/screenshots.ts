@@ -5,13 +5,13 @@
 import { mkdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import type { Browser } from 'playwright-core';
-import type { PageState } from '../../src/http/page/view.ts';
-import { NOW_MS } from '../http/page/states.ts';
+import type { PageState } from '../../../src/page/view.ts';
+import { NOW_MS } from '../../page/states.ts';
 import { loadState } from './captured-state.ts';
 import { launch } from './chromium.ts';
 import { servePage } from './page-server.ts';
 
-const IMAGES = fileURLToPath(new URL('../../deploy/images/', import.meta.url));
+const IMAGES = fileURLToPath(new URL('../../../deploy/images/', import.meta.url));
 const WIDTH = 1080;
 
 /** Each image shows one pod of a capture, from the top of the page to the end of `lastSection`. */

@@ -19,6 +19,6 @@ export function findNodeObstacle(): string | null {
   if (!existsSync('/sys/fs/cgroup/memory'))
     return 'the test node needs cgroup v1, which this machine does not have: use --provider=kind';
   if (findNodePid() !== null)
-    return 'another test node is up: end it with test/cluster/node/down when nobody uses it';
+    return 'another test node is up: end it with test/extended/cluster/node/down when nobody uses it';
   return null;
 }

@@ -1,8 +1,8 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { selectByWords } from '../runner/names.ts';
-import { selectShard } from '../runner/shards.ts';
+import { selectByWords } from '../../runner/names.ts';
+import { selectShard } from '../../runner/shards.ts';
 import type { Extra } from './harness/providers.ts';
 
 export const SCENARIOS = join(import.meta.dirname, 'scenarios');

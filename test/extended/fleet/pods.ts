@@ -1,10 +1,10 @@
-import type { MonitoredTargets } from '../../src/http/health.ts';
-import type { MetricsInput } from '../../src/http/metrics/definition.ts';
-import { createMetricsRenderer, METRICS } from '../../src/http/metrics.ts';
-import type { SidecarCounters } from '../../src/model/agent-view.ts';
-import type { Report } from '../../src/model/report.ts';
-import { FINDING_CODES, type FindingCode } from '../../src/problems/findings.ts';
-import { createResponses, ENVOY, TCP_INFO } from '../http/metrics/sample-sources.ts';
+import type { MonitoredTargets } from '../../../src/agent/http/health.ts';
+import type { MetricsInput } from '../../../src/agent/http/metrics/definition.ts';
+import { createMetricsRenderer, METRICS } from '../../../src/agent/http/metrics.ts';
+import type { SidecarCounters } from '../../../src/common/model/agent-view.ts';
+import type { Report } from '../../../src/common/model/report.ts';
+import { FINDING_CODES, type FindingCode } from '../../../src/common/problems/findings.ts';
+import { createResponses, ENVOY, TCP_INFO } from '../../agent/http/metrics/sample-sources.ts';
 import {
   BUILD,
   createCheck,
@@ -13,7 +13,7 @@ import {
   createLookingReport,
   TOTALS,
   WATCHED,
-} from '../http/sample-report.ts';
+} from '../../agent/http/sample-report.ts';
 
 export const MEMBERS = ['zk-0', 'zk-1', 'zk-2'] as const;
 

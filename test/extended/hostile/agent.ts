@@ -2,13 +2,13 @@ import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import type { TestContext } from 'node:test';
-import type { Socket } from '../../src/model/socket.ts';
-import { createFakeProcDirectory } from '../agent/pod.ts';
-import { member, PEERS, POD, row } from '../links/rows.ts';
-import { followLog } from '../support/agent-log.ts';
-import type { BuiltProgram } from '../support/built-program.ts';
-import { waitForClose } from '../support/closed.ts';
-import { IMAGE_FLAGS } from '../support/image-flags.ts';
+import type { Socket } from '../../../src/common/model/socket.ts';
+import { member, PEERS, POD, row } from '../../agent/connections/rows.ts';
+import { createFakeProcDirectory } from '../../agent/loop/pod.ts';
+import { followLog } from '../../support/agent-log.ts';
+import type { BuiltProgram } from '../../support/built-program.ts';
+import { waitForClose } from '../../support/closed.ts';
+import { IMAGE_FLAGS } from '../../support/image-flags.ts';
 
 const LEARNER = [...member(POD, 'other'), row(`${POD}:40000`, `${PEERS[0]}:2888`)];
 

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
-import type { Profile } from '../../src/model/profile.ts';
-import { type Socket, TCP_STATES } from '../../src/model/socket.ts';
-import { APP, PROXY } from '../links/rows.ts';
+import type { Profile } from '../../../src/common/model/profile.ts';
+import { type Socket, TCP_STATES } from '../../../src/common/model/socket.ts';
+import { APP, PROXY } from '../../agent/connections/rows.ts';
 
 const V4 = ['10.0.0.1', '10.0.0.2', '10.0.0.3', '10.9.9.9', '127.0.0.1', '127.0.0.6'] as const;
 const V6 = ['fd00::1', 'fd00::2', '::1', '::6', '2001:db8::ff'] as const;

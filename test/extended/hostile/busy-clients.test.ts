@@ -1,12 +1,12 @@
 import { after, before, test } from 'node:test';
+import { buildAgentArguments } from '../../demo/agent.ts';
+import { ZOOKEEPER_PORTS } from '../../demo/stand-in.ts';
+import { type BuiltProgram, buildProgram } from '../../support/built-program.ts';
+import { buildTestProgramCommand, type Program, startProgram } from '../../support/programs.ts';
+import { assertWithin } from '../../support/timing.ts';
 import { checkNamespaceSupport, type Namespace, openNamespace } from '../bench/network.ts';
 import { MEMBERS, PORT } from '../bench/pod.ts';
 import { median } from '../bench/table.ts';
-import { buildAgentArguments } from '../demo/agent.ts';
-import { ZOOKEEPER_PORTS } from '../demo/stand-in.ts';
-import { type BuiltProgram, buildProgram } from '../support/built-program.ts';
-import { buildTestProgramCommand, type Program, startProgram } from '../support/programs.ts';
-import { assertWithin } from '../support/timing.ts';
 
 const CLIENTS = 64;
 /**
@@ -44,7 +44,7 @@ function start(command: readonly string[]): Program {
 test('a killed leader is reported within 1.5 s while 64 clients ask for every path', {
   skip,
 }, async (t) => {
-  const ensemble = start(buildTestProgramCommand('hostile/killed-leader.ts', `${PORT}`));
+  const ensemble = start(buildTestProgramCommand('extended/hostile/killed-leader.ts', `${PORT}`));
   await ensemble.nextLine();
   start([
     process.execPath,
@@ -61,7 +61,9 @@ test('a killed leader is reported within 1.5 s while 64 clients ask for every pa
     return Number(await ensemble.nextLine());
   };
   await ask('ready');
-  const clients = start(buildTestProgramCommand('hostile/clients.ts', `${PORT}`, `${CLIENTS}`));
+  const clients = start(
+    buildTestProgramCommand('extended/hostile/clients.ts', `${PORT}`, `${CLIENTS}`),
+  );
   for (let second = 0; second < 5; second += 1) await clients.nextLine();
 
   const detectionMs: number[] = [];

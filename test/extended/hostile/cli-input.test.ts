@@ -4,10 +4,10 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { stringify } from 'yaml';
-import { etcd } from '../../src/profiles/etcd.ts';
-import { createTempFolder } from '../cli/inspection/fake-cluster.ts';
-import { buildProgram } from '../support/built-program.ts';
-import { IMAGE_FLAGS } from '../support/image-flags.ts';
+import { etcd } from '../../../src/systems/etcd/profile.ts';
+import { createTempFolder } from '../../cli/diagnose/fake-cluster.ts';
+import { buildProgram } from '../../support/built-program.ts';
+import { IMAGE_FLAGS } from '../../support/image-flags.ts';
 
 const built = buildProgram();
 const INJECT = ['inject', '-', '--image=example.test/probe:1'];

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { type BuiltProgram, buildProgram } from '../support/built-program.ts';
-import { assertWithin } from '../support/timing.ts';
+import { type BuiltProgram, buildProgram } from '../../support/built-program.ts';
+import { assertWithin } from '../../support/timing.ts';
 import { type HostileAgent, type Probe, startAgent } from './agent.ts';
 import { type ClientFlood, startClientFlood } from './client-flood.ts';
 

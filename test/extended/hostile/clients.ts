@@ -4,7 +4,7 @@
  */
 import { Agent, get } from 'node:http';
 import { setTimeout as pause } from 'node:timers/promises';
-import { untilStdinEnds } from '../support/programs.ts';
+import { untilStdinEnds } from '../../support/programs.ts';
 
 const PATHS = [
   '/metrics',

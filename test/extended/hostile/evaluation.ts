@@ -1,11 +1,14 @@
-import { type DnsAnswer, UNKNOWN_POD } from '../../src/model/names.ts';
-import type { Profile } from '../../src/model/profile.ts';
-import type { Report } from '../../src/model/report.ts';
-import type { Ensemble, EvaluationSettings } from '../../src/model/settings.ts';
-import { STATE_BEFORE_FIRST_SCAN, type StateBetweenScans } from '../../src/quorum/state.ts';
-import { assessMemberHealth } from '../../src/report/assess.ts';
-import { PEERS, POD } from '../links/rows.ts';
-import { observe, published } from '../quorum/observation.ts';
+import {
+  STATE_BEFORE_FIRST_SCAN,
+  type StateBetweenScans,
+} from '../../../src/agent/quorum/state.ts';
+import { assessMemberHealth } from '../../../src/agent/report/assess.ts';
+import { type DnsAnswer, UNKNOWN_POD } from '../../../src/common/model/names.ts';
+import type { Profile } from '../../../src/common/model/profile.ts';
+import type { Report } from '../../../src/common/model/report.ts';
+import type { Ensemble, EvaluationSettings } from '../../../src/common/model/settings.ts';
+import { PEERS, POD } from '../../agent/connections/rows.ts';
+import { observe, published } from '../../agent/quorum/observation.ts';
 import { getNonMemberAddress, type SocketFlood } from './socket-floods.ts';
 
 /** How the member list is configured. */

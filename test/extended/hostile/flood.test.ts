@@ -1,23 +1,23 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { MESH_DETECTION_PORTS, MESH_REDIRECT_PORTS } from '../../src/links/mesh.ts';
-import type { Report } from '../../src/model/report.ts';
-import type { Ensemble } from '../../src/model/settings.ts';
-import type { Socket, SocketTable } from '../../src/model/socket.ts';
-import { zookeeper } from '../../src/profiles/zookeeper.ts';
+import { MESH_DETECTION_PORTS, MESH_REDIRECT_PORTS } from '../../../src/agent/connections/mesh.ts';
 import {
   buildSocketPriorityFilter,
   STATE_BEFORE_FIRST_SCAN,
   type StateBetweenScans,
-} from '../../src/quorum/state.ts';
-import { assessMemberHealth } from '../../src/report/assess.ts';
-import { createProcNetTcpParser } from '../../src/sockets/proc.ts';
-import { groupPortsByPurpose } from '../../src/sockets/table.ts';
-import { listens, PEERS, POD, row } from '../links/rows.ts';
-import { observe } from '../quorum/observation.ts';
-import { AGENT, createSizedEnsemble, listByAddress } from '../quorum/scans.ts';
-import { LEADER, LEARNER } from '../quorum/zookeeper-rows.ts';
-import { fileText, getSocketFamily } from '../sockets/kernel-text.ts';
+} from '../../../src/agent/quorum/state.ts';
+import { assessMemberHealth } from '../../../src/agent/report/assess.ts';
+import { createProcNetTcpParser } from '../../../src/agent/sockets/proc.ts';
+import { groupPortsByPurpose } from '../../../src/agent/sockets/table.ts';
+import type { Report } from '../../../src/common/model/report.ts';
+import type { Ensemble } from '../../../src/common/model/settings.ts';
+import type { Socket, SocketTable } from '../../../src/common/model/socket.ts';
+import { zookeeper } from '../../../src/systems/zookeeper/profile.ts';
+import { listens, PEERS, POD, row } from '../../agent/connections/rows.ts';
+import { observe } from '../../agent/quorum/observation.ts';
+import { AGENT, createSizedEnsemble, listByAddress } from '../../agent/quorum/scans.ts';
+import { LEADER, LEARNER } from '../../agent/quorum/zookeeper-rows.ts';
+import { fileText, getSocketFamily } from '../../agent/sockets/kernel-text.ts';
 
 const MATE = 2000;
 const FLOOD_SIZE = 4_500;

@@ -1,28 +1,33 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { createMetricsRenderer, METRICS } from '../../src/http/metrics.ts';
-import { EMPTY_ENSEMBLE_HISTORY, recordEnsemble } from '../../src/http/page/ensemble-history.ts';
-import { renderPage } from '../../src/http/page/render.ts';
-import { EMPTY_TIMELINE } from '../../src/http/page/timeline.ts';
-import type { PeerResponse, SrvrResponse } from '../../src/model/evidence.ts';
-import type { DnsAnswer } from '../../src/model/names.ts';
-import type { Profile } from '../../src/model/profile.ts';
-import type { Report } from '../../src/model/report.ts';
-import { reportSchema } from '../../src/model/report-schema.ts';
-import type { Ensemble } from '../../src/model/settings.ts';
-import { PEER_REACHABILITY_STATES } from '../../src/model/vocabulary.ts';
-import { PROFILES } from '../../src/profiles/index.ts';
-import { buildEnsembleView } from '../../src/quorum/ensemble/view.ts';
-import { listCheckNames } from '../../src/report/checks.ts';
-import { parseExposition } from '../http/metrics/parse.ts';
-import { HOSTILE } from '../http/page/hostile.ts';
-import { NOW_MS } from '../http/page/states.ts';
-import { BUILD, TOTALS } from '../http/sample-report.ts';
-import { PEERS as PEER_NAMES, POD } from '../links/rows.ts';
-import { peers, SERVING, silent, srvr } from '../quorum/asked-evidence.ts';
-import { published, unpublished } from '../quorum/observation.ts';
-import { createSizedEnsemble, listByAddress, listByName, startScans } from '../quorum/scans.ts';
+import { createMetricsRenderer, METRICS } from '../../../src/agent/http/metrics.ts';
+import { buildEnsembleView } from '../../../src/agent/quorum/ensemble/view.ts';
+import { listCheckNames } from '../../../src/agent/report/checks.ts';
+import type { PeerResponse, SrvrResponse } from '../../../src/common/model/evidence.ts';
+import type { DnsAnswer } from '../../../src/common/model/names.ts';
+import type { Profile } from '../../../src/common/model/profile.ts';
+import type { Report } from '../../../src/common/model/report.ts';
+import { reportSchema } from '../../../src/common/model/report-schema.ts';
+import type { Ensemble } from '../../../src/common/model/settings.ts';
+import { PEER_REACHABILITY_STATES } from '../../../src/common/model/vocabulary.ts';
+import { EMPTY_ENSEMBLE_HISTORY, recordEnsemble } from '../../../src/page/ensemble-history.ts';
+import { renderPage } from '../../../src/page/render.ts';
+import { EMPTY_TIMELINE } from '../../../src/page/timeline.ts';
+import { PROFILES } from '../../../src/systems/index.ts';
+import { PEERS as PEER_NAMES, POD } from '../../agent/connections/rows.ts';
+import { parseExposition } from '../../agent/http/metrics/parse.ts';
+import { BUILD, TOTALS } from '../../agent/http/sample-report.ts';
+import { peers, SERVING, silent, srvr } from '../../agent/quorum/asked-evidence.ts';
+import { published, unpublished } from '../../agent/quorum/observation.ts';
+import {
+  createSizedEnsemble,
+  listByAddress,
+  listByName,
+  startScans,
+} from '../../agent/quorum/scans.ts';
+import { HOSTILE } from '../../page/hostile.ts';
+import { NOW_MS } from '../../page/states.ts';
 import { ADDRESSES, anyRows } from './any-rows.ts';
 import { iterations } from './iterations.ts';
 

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { MESH_DETECTION_PORTS, MESH_REDIRECT_PORTS } from '../../src/links/mesh.ts';
-import type { SocketTable } from '../../src/model/socket.ts';
-import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import { createProcNetTcpParser } from '../../src/sockets/proc.ts';
-import { groupPortsByPurpose } from '../../src/sockets/table.ts';
-import { fileText, getSocketFamily } from '../sockets/kernel-text.ts';
+import { MESH_DETECTION_PORTS, MESH_REDIRECT_PORTS } from '../../../src/agent/connections/mesh.ts';
+import { createProcNetTcpParser } from '../../../src/agent/sockets/proc.ts';
+import { groupPortsByPurpose } from '../../../src/agent/sockets/table.ts';
+import type { SocketTable } from '../../../src/common/model/socket.ts';
+import { zookeeper } from '../../../src/systems/zookeeper/profile.ts';
+import { fileText, getSocketFamily } from '../../agent/sockets/kernel-text.ts';
 import { anyRows } from './any-rows.ts';
 import { iterations } from './iterations.ts';
 import { referenceTable } from './reference-table.ts';

@@ -2,20 +2,23 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { stringify } from 'yaml';
-import { parseSocketToolOutput } from '../../src/cli/listings/listing.ts';
-import { parseBoundedJson } from '../../src/collectors/bounded.ts';
-import { readConnectFailures, readInboundClusters } from '../../src/collectors/envoy/clusters.ts';
-import { readMemberReport } from '../../src/collectors/peer-report.ts';
-import { parseMembersFile } from '../../src/collectors/zookeeper/parse-members-file.ts';
-import { parseSrvr } from '../../src/collectors/zookeeper/srvr.ts';
-import { readConfigFile } from '../../src/config/config-file.ts';
-import { readProfileFile } from '../../src/config/profile-file.ts';
-import { UsageError } from '../../src/config/usage-error.ts';
-import { zookeeper } from '../../src/profiles/zookeeper.ts';
-import { parseKernelTcpCounters, parseSocketsInUse } from '../../src/sockets/counters.ts';
-import { createLeaderReport } from '../http/sample-report.ts';
-import { row } from '../links/rows.ts';
-import { fileText } from '../sockets/kernel-text.ts';
+import { readConfigFile } from '../../../src/agent/config/config-file.ts';
+import { readProfileFile } from '../../../src/agent/config/profile-file.ts';
+import {
+  readConnectFailures,
+  readInboundClusters,
+} from '../../../src/agent/evidence/mesh/clusters.ts';
+import { readMemberReport } from '../../../src/agent/evidence/peers/peer-report.ts';
+import { parseKernelTcpCounters, parseSocketsInUse } from '../../../src/agent/sockets/counters.ts';
+import { parseSocketToolOutput } from '../../../src/cli/scan/listings/listing.ts';
+import { UsageError } from '../../../src/common/input/usage-error.ts';
+import { parseBoundedJson } from '../../../src/common/io/bounded.ts';
+import { parseMembersFile } from '../../../src/systems/zookeeper/members/parse-members-file.ts';
+import { zookeeper } from '../../../src/systems/zookeeper/profile.ts';
+import { parseSrvr } from '../../../src/systems/zookeeper/status/srvr.ts';
+import { row } from '../../agent/connections/rows.ts';
+import { createLeaderReport } from '../../agent/http/sample-report.ts';
+import { fileText } from '../../agent/sockets/kernel-text.ts';
 import { iterations } from './iterations.ts';
 
 /**

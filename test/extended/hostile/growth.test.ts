@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { PROFILES } from '../../src/profiles/index.ts';
+import { PROFILES } from '../../../src/systems/index.ts';
 import { findExcessGrowth, MEMBERSHIPS } from './evaluation.ts';
 import { SOCKET_FLOODS } from './socket-floods.ts';
 

@@ -5,8 +5,8 @@
 import { get } from 'node:http';
 import { createInterface } from 'node:readline';
 import { setTimeout as pause } from 'node:timers/promises';
+import { startStandIn } from '../../demo/stand-in.ts';
 import { ENSEMBLE } from '../bench/pod.ts';
-import { startStandIn } from '../demo/stand-in.ts';
 
 const POLL_MS = 50;
 const GIVE_UP_MS = 20_000;

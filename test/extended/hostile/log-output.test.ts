@@ -4,12 +4,12 @@ import { once } from 'node:events';
 import { closeSync, openSync } from 'node:fs';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { createFakeProcDirectory } from '../agent/pod.ts';
-import { member, PEERS, POD, row } from '../links/rows.ts';
-import { buildProgram } from '../support/built-program.ts';
-import { freePort } from '../support/free-port.ts';
-import { IMAGE_FLAGS } from '../support/image-flags.ts';
-import { makePipe } from '../support/pipe.ts';
+import { member, PEERS, POD, row } from '../../agent/connections/rows.ts';
+import { createFakeProcDirectory } from '../../agent/loop/pod.ts';
+import { buildProgram } from '../../support/built-program.ts';
+import { freePort } from '../../support/free-port.ts';
+import { IMAGE_FLAGS } from '../../support/image-flags.ts';
+import { makePipe } from '../../support/pipe.ts';
 
 const built = buildProgram();
 

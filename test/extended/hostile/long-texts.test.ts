@@ -1,18 +1,18 @@
 import { test } from 'node:test';
-import { parseSocketToolOutput } from '../../src/cli/listings/listing.ts';
-import { parseBoundedJson } from '../../src/collectors/bounded.ts';
-import { parseMembersFile } from '../../src/collectors/zookeeper/parse-members-file.ts';
-import { parseSrvr } from '../../src/collectors/zookeeper/srvr.ts';
-import { parseYamlFile } from '../../src/config/config-file.ts';
-import { parsePodIdentity } from '../../src/config/ensemble.ts';
-import { SERVE_AND_SCAN_OPTIONS } from '../../src/config/options.ts';
-import { readEnvironment } from '../../src/config/sources.ts';
+import { parseYamlFile } from '../../../src/agent/config/config-file.ts';
+import { parsePodIdentity } from '../../../src/agent/config/ensemble.ts';
+import { SERVE_AND_SCAN_OPTIONS } from '../../../src/agent/config/options.ts';
+import { readEnvironment } from '../../../src/agent/config/sources.ts';
 import {
   parseInterfaceCounters,
   parseKernelTcpCounters,
   parseSocketsInUse,
-} from '../../src/sockets/counters.ts';
-import { assertWithin } from '../support/timing.ts';
+} from '../../../src/agent/sockets/counters.ts';
+import { parseSocketToolOutput } from '../../../src/cli/scan/listings/listing.ts';
+import { parseBoundedJson } from '../../../src/common/io/bounded.ts';
+import { parseMembersFile } from '../../../src/systems/zookeeper/members/parse-members-file.ts';
+import { parseSrvr } from '../../../src/systems/zookeeper/status/srvr.ts';
+import { assertWithin } from '../../support/timing.ts';
 
 const BYTES = 100_000;
 

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { buildProgram } from '../../support/built-program.ts';
+import { HEAP_LIMIT_MIB, IMAGE_FLAGS } from '../../support/image-flags.ts';
+import { buildTestProgramCommand, startProgram } from '../../support/programs.ts';
 import { measureLiveHeap } from '../bench/memory.ts';
 import { checkNamespaceSupport } from '../bench/network.ts';
 import { openPod, type Pod } from '../bench/pod.ts';
 import { LIVE_HEAP, WORST_ORIGIN, worstArguments } from '../load/worst-case.ts';
-import { buildProgram } from '../support/built-program.ts';
-import { HEAP_LIMIT_MIB, IMAGE_FLAGS } from '../support/image-flags.ts';
-import { buildTestProgramCommand, startProgram } from '../support/programs.ts';
 
 const SCHEMAS = 200;
 /**
@@ -34,9 +34,9 @@ before(async () => {
   const agent = [...IMAGE_FLAGS, `--import=${LIVE_HEAP}`, buildProgram().path];
   pod = await openPod(
     [process.execPath, ...agent, ...worstArguments()],
-    buildTestProgramCommand('load/worst-pod.ts'),
+    buildTestProgramCommand('extended/load/worst-pod.ts'),
   );
-  assert.equal(await runInPod('bench/scraper.ts', `${WORST_ORIGIN}/metrics`, '1'), '1');
+  assert.equal(await runInPod('extended/bench/scraper.ts', `${WORST_ORIGIN}/metrics`, '1'), '1');
 });
 
 after(async () => {
@@ -73,9 +73,9 @@ test('the schema, fetched 200 times, leaves nothing in memory', { skip }, async 
   const url = `${WORST_ORIGIN}/api/v1/report/schema`;
   // Warm up first, because the sidecar's state about the members also grows during its first
   // seconds.
-  assert.equal(await runInPod('bench/scraper.ts', url, `${SCHEMAS}`), `${SCHEMAS}`);
+  assert.equal(await runInPod('extended/bench/scraper.ts', url, `${SCHEMAS}`), `${SCHEMAS}`);
   const beforeMiB = await assertHeapHeadroom(t);
-  assert.equal(await runInPod('bench/scraper.ts', url, `${SCHEMAS}`), `${SCHEMAS}`);
+  assert.equal(await runInPod('extended/bench/scraper.ts', url, `${SCHEMAS}`), `${SCHEMAS}`);
   const afterMiB = await assertHeapHeadroom(t);
   assert.ok(afterMiB - beforeMiB < GROWTH_MIB, `grew from ${beforeMiB} to ${afterMiB} MiB`);
 });
@@ -84,12 +84,17 @@ for (const readers of [STREAMERS * 8, 36, 64]) {
   test(`${readers} readers of all paths and streams, 4,000 sockets and nine members leave half of the heap free`, {
     skip,
   }, async (t) => {
-    const reading = runInPod('load/readers.ts', WORST_ORIGIN, `${readers}`, String(ROUNDS_SECONDS));
+    const reading = runInPod(
+      'extended/load/readers.ts',
+      WORST_ORIGIN,
+      `${readers}`,
+      String(ROUNDS_SECONDS),
+    );
     await assertHeapHeadroom(t);
     const answers: Record<string, number> = JSON.parse(await reading);
     t.diagnostic(JSON.stringify(answers));
     assert.ok(Number(answers['200']) > readers, 'too few requests succeeded');
     await assertHeapHeadroom(t);
-    assert.equal(await runInPod('bench/scraper.ts', `${WORST_ORIGIN}/livez`, '1'), '1');
+    assert.equal(await runInPod('extended/bench/scraper.ts', `${WORST_ORIGIN}/livez`, '1'), '1');
   });
 }

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { test } from 'node:test';
-import { createFakeProcDirectory } from '../agent/pod.ts';
-import { member, PEERS, POD, row } from '../links/rows.ts';
-import { followLog } from '../support/agent-log.ts';
-import { buildProgram } from '../support/built-program.ts';
-import { eventually } from '../support/eventually.ts';
+import { member, PEERS, POD, row } from '../../agent/connections/rows.ts';
+import { createFakeProcDirectory } from '../../agent/loop/pod.ts';
+import { followLog } from '../../support/agent-log.ts';
+import { buildProgram } from '../../support/built-program.ts';
+import { eventually } from '../../support/eventually.ts';
 
 /** Replaces the functions that open a connection or start a process, and reports each call. */
 const TRAP = `

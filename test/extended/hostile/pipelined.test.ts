@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
-import { connectRawClient, formatRequest, type RawClient } from '../http/raw-client.ts';
-import { type BuiltProgram, buildProgram } from '../support/built-program.ts';
-import { assertWithin } from '../support/timing.ts';
+import { connectRawClient, formatRequest, type RawClient } from '../../agent/http/raw-client.ts';
+import { type BuiltProgram, buildProgram } from '../../support/built-program.ts';
+import { assertWithin } from '../../support/timing.ts';
 import { startAgent } from './agent.ts';
 
 const PATHS = [

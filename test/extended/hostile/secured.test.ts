@@ -4,11 +4,11 @@ import { createConnection } from 'node:net';
 import { join } from 'node:path';
 import { before, test } from 'node:test';
 import { connect } from 'node:tls';
-import { member, PEERS, POD, row } from '../links/rows.ts';
-import { type BuiltProgram, buildProgram } from '../support/built-program.ts';
-import { createCertificateAuthority } from '../support/certificates.ts';
-import { assertWithin } from '../support/timing.ts';
-import { skipWithout } from '../support/tools.ts';
+import { member, PEERS, POD, row } from '../../agent/connections/rows.ts';
+import { type BuiltProgram, buildProgram } from '../../support/built-program.ts';
+import { createCertificateAuthority } from '../../support/certificates.ts';
+import { assertWithin } from '../../support/timing.ts';
+import { skipWithout } from '../../support/tools.ts';
 import { startAgent } from './agent.ts';
 import { startClientFlood } from './client-flood.ts';
 

@@ -1,6 +1,6 @@
-import { isPeerPort, type Profile } from '../../src/model/profile.ts';
-import type { Socket } from '../../src/model/socket.ts';
-import { APP, listens, PEERS, POD, PROXY, row, unanswered } from '../links/rows.ts';
+import { isPeerPort, type Profile } from '../../../src/common/model/profile.ts';
+import type { Socket } from '../../../src/common/model/socket.ts';
+import { APP, listens, PEERS, POD, PROXY, row, unanswered } from '../../agent/connections/rows.ts';
 
 /** The uid of another container in the pod that floods the socket table. */
 const NEIGHBOUR = 2000;

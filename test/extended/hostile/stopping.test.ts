@@ -4,9 +4,9 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { createFakeProcDirectory } from '../agent/pod.ts';
-import { member, POD } from '../links/rows.ts';
-import { buildProgram } from '../support/built-program.ts';
+import { member, POD } from '../../agent/connections/rows.ts';
+import { createFakeProcDirectory } from '../../agent/loop/pod.ts';
+import { buildProgram } from '../../support/built-program.ts';
 
 const built = buildProgram();
 const SILENT_DNS = fileURLToPath(new URL('silent-dns.mjs', import.meta.url));

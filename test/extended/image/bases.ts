@@ -10,7 +10,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
-import { run } from '../deploy/tools.ts';
+import { run } from '../../deploy/tools.ts';
 
 const certificates = '/etc/ssl/certs/ca-certificates.crt';
 

@@ -7,9 +7,9 @@ import { dirname, join } from 'node:path';
 import { after, type TestContext, test } from 'node:test';
 import { hashSync } from 'bcryptjs';
 import * as z from 'zod';
-import { followLog } from '../support/agent-log.ts';
-import { buildProgram, type Environment } from '../support/built-program.ts';
-import { copyImageFiles } from '../support/image-layout.ts';
+import { followLog } from '../../support/agent-log.ts';
+import { buildProgram, type Environment } from '../../support/built-program.ts';
+import { copyImageFiles } from '../../support/image-layout.ts';
 
 const app = mkdtempSync(join(tmpdir(), 'quorum-probe-app-'));
 after(() => rmSync(app, { recursive: true, force: true }));

@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { run } from '../deploy/tools.ts';
+import { run } from '../../deploy/tools.ts';
 
 /** An image's program that runs in its own namespaces, as under a container engine. */
 export interface Container {

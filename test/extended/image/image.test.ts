@@ -13,11 +13,11 @@ import { after, before, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parse } from 'yaml';
 import * as z from 'zod';
-import { cacheFolder, run } from '../deploy/tools.ts';
+import { cacheFolder, run } from '../../deploy/tools.ts';
 import { makeBases } from './bases.ts';
 import { type Container, startContainer } from './container.ts';
 
-const repository = join(import.meta.dirname, '../..');
+const repository = join(import.meta.dirname, '../../..');
 const dockerfile = readFileSync(join(repository, 'Dockerfile'), 'utf8');
 
 function missing(): string | false {

@@ -1,5 +1,5 @@
 /**
- * Usage, as root: `node test/lab/record-heartbeats.ts FILE`. Records when a real
+ * Usage, as root: `node test/extended/lab/record-heartbeats.ts FILE`. Records when a real
  * follower last received data from its leader: while idle, under load, and while the leader is
  * paused. Each reading is the time of the scan and the time of the last data, in milliseconds.
  */
@@ -37,7 +37,7 @@ try {
   await during('rest', 30);
   const args = [String(PORTS.client), leader.pod.address, '--pause-ms=0'];
   const writers = Array.from({ length: WRITERS }, () =>
-    startInFabric(ensemble.fabric, 'lab/harness/writer.ts', args, () => {}),
+    startInFabric(ensemble.fabric, 'extended/lab/harness/writer.ts', args, () => {}),
   );
   await during('load', 20);
   for (const writer of writers) await writer.stop();

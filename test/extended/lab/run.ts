@@ -15,11 +15,11 @@ import type { ChildProcess } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { extractFailureReport } from '../runner/failure-report.ts';
-import { startTestFile } from '../runner/file-process.ts';
-import { runInLanes } from '../runner/lanes.ts';
-import { type FileResult, retryMissedDeadlines } from '../runner/retries.ts';
-import { getSummaryPath, listReporterOptions, readSummary } from '../runner/summary.ts';
+import { extractFailureReport } from '../../runner/failure-report.ts';
+import { startTestFile } from '../../runner/file-process.ts';
+import { runInLanes } from '../../runner/lanes.ts';
+import { type FileResult, retryMissedDeadlines } from '../../runner/retries.ts';
+import { getSummaryPath, listReporterOptions, readSummary } from '../../runner/summary.ts';
 import { buildIsolationPrefix } from './harness/isolation.ts';
 import { formatOutcomes, readResults } from './harness/results.ts';
 import { SCENARIOS, selectLabFiles } from './selection.ts';
@@ -102,7 +102,8 @@ for (const [name, result] of [
   ...(await runInLanes(alone, 1, runFile)),
 ]) {
   const rerun = () => runFile(name);
-  if (!(await retryMissedDeadlines(`lab/scenarios/${name}`, result, rerun))) failed.push(name);
+  if (!(await retryMissedDeadlines(`extended/lab/scenarios/${name}`, result, rerun)))
+    failed.push(name);
 }
 
 const outcomes = files.flatMap((name) => readResults(join(results, name)));

@@ -1,8 +1,8 @@
 import { readdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { selectByWords } from '../runner/names.ts';
-import { selectShard } from '../runner/shards.ts';
+import { selectByWords } from '../../runner/names.ts';
+import { selectShard } from '../../runner/shards.ts';
 
 export const SCENARIOS = fileURLToPath(new URL('./scenarios/', import.meta.url));
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { PROFILES } from '../../src/profiles/index.ts';
-import { skipWithout } from '../support/tools.ts';
+import { PROFILES } from '../../../src/systems/index.ts';
+import { skipWithout } from '../../support/tools.ts';
 import { type Life, stageState } from './modelled-pods.ts';
 import { listPaged, RULES } from './paging.ts';
 import { CLIENTS } from './proxy.ts';

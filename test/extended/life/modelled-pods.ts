@@ -1,28 +1,28 @@
 /** Models the sockets, DNS answers and server statuses of three pods, and runs the sidecar's evaluation on them. */
 import assert from 'node:assert/strict';
-import { trackSystem } from '../../src/commands/serve/track-system.ts';
-import type { DnsAnswer } from '../../src/model/names.ts';
+import { areForks } from '../../../src/agent/config/guess-system.ts';
+import { STATE_BEFORE_FIRST_SCAN } from '../../../src/agent/quorum/state.ts';
+import { assessMemberHealth } from '../../../src/agent/report/assess.ts';
+import type { DnsAnswer } from '../../../src/common/model/names.ts';
 import {
   getQuorumPort,
   holdsShards,
   isPeerPort,
   type PortSpec,
   type Profile,
-} from '../../src/model/profile.ts';
-import type { Report } from '../../src/model/report.ts';
+} from '../../../src/common/model/profile.ts';
+import type { Report } from '../../../src/common/model/report.ts';
 import {
   createServerStatus,
   recordServerStatus,
   type ServerStatus,
   type TrackedServerStatus,
-} from '../../src/model/server-status.ts';
-import type { Socket } from '../../src/model/socket.ts';
-import { areForks } from '../../src/profiles/guess-system.ts';
-import { STATE_BEFORE_FIRST_SCAN } from '../../src/quorum/state.ts';
-import { assessMemberHealth } from '../../src/report/assess.ts';
-import { invoke } from '../config/invocation.ts';
-import { buildTable, listens, row } from '../links/rows.ts';
-import { observe } from '../quorum/observation.ts';
+} from '../../../src/common/model/server-status.ts';
+import type { Socket } from '../../../src/common/model/socket.ts';
+import { trackSystem } from '../../../src/serve/track-system.ts';
+import { invoke } from '../../agent/config/invocation.ts';
+import { buildTable, listens, row } from '../../agent/connections/rows.ts';
+import { observe } from '../../agent/quorum/observation.ts';
 import { addTraffic, type Clients, putBehindProxy } from './proxy.ts';
 import { EXPORTER_PORT, listSettings, type Row, SECOND_SYSTEM, type State } from './table.ts';
 

@@ -1,10 +1,10 @@
 /** Evaluates the README's rules and the shipped ones on the metrics of many ensembles at once. */
 import { readFileSync } from 'node:fs';
-import { createMetricCounterRecorder } from '../../src/agent/totals.ts';
-import { createProcessStatsReader } from '../../src/http/metrics/process.ts';
-import { createMetricsRenderer, METRICS } from '../../src/http/metrics.ts';
-import type { Report } from '../../src/model/report.ts';
-import { zookeeper } from '../../src/profiles/zookeeper.ts';
+import { createProcessStatsReader } from '../../../src/agent/http/metrics/process.ts';
+import { createMetricsRenderer, METRICS } from '../../../src/agent/http/metrics.ts';
+import { createMetricCounterRecorder } from '../../../src/agent/loop/totals.ts';
+import type { Report } from '../../../src/common/model/report.ts';
+import { zookeeper } from '../../../src/systems/zookeeper/profile.ts';
 import { queryAtEachEvaluation } from '../lab/accuracy/alerts/evaluate.ts';
 import type { InputSeries } from '../lab/accuracy/alerts/series.ts';
 import type { Life } from './modelled-pods.ts';
@@ -12,7 +12,8 @@ import type { Life } from './modelled-pods.ts';
 const STEP_SECONDS = 30;
 const [STEPS_BEFORE, STEPS_AFTER] = [6, 10];
 
-const readRoot = (path: string) => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
+const readRoot = (path: string) =>
+  readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8');
 
 export const RULES = {
   README: /```yaml\n(groups:.*?)```/s.exec(readRoot('README.md'))?.[1] ?? '',

@@ -1,8 +1,8 @@
 /** Rewrites the sockets of a pod as the sidecar proxy of Istio does, and models the traffic of members and clients. */
-import { isPeerPort, type Profile } from '../../src/model/profile.ts';
-import type { Socket, SocketTable } from '../../src/model/socket.ts';
-import { istioSidecar, PROXY, row, unanswered } from '../links/rows.ts';
-import { withTcpInfo } from '../links/tcp-info.ts';
+import { isPeerPort, type Profile } from '../../../src/common/model/profile.ts';
+import type { Socket, SocketTable } from '../../../src/common/model/socket.ts';
+import { istioSidecar, PROXY, row, unanswered } from '../../agent/connections/rows.ts';
+import { withTcpInfo } from '../../agent/connections/tcp-info.ts';
 
 /** The proxy keeps retransmitting to a client whose node has failed. */
 export type Clients = 'idle' | 'some vanished';

@@ -2,9 +2,10 @@
  * The states of a pod's life, a row for each profile, and what the sidecars must report in each cell.
  * `life.test.ts` stages all cells on modelled sockets, and the lab's `life*` files on real servers.
  */
-import type { Report } from '../../src/model/report.ts';
-import { areForks } from '../../src/profiles/guess-system.ts';
-import { PROFILES } from '../../src/profiles/index.ts';
+
+import { areForks } from '../../../src/agent/config/guess-system.ts';
+import type { Report } from '../../../src/common/model/report.ts';
+import { PROFILES } from '../../../src/systems/index.ts';
 
 interface Expectation {
   /** `split` means that a server accepts writes as a cluster of its own. */

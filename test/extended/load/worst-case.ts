@@ -1,5 +1,5 @@
 import { fileURLToPath } from 'node:url';
-import { ZOOKEEPER_PORTS } from '../demo/stand-in.ts';
+import { ZOOKEEPER_PORTS } from '../../demo/stand-in.ts';
 
 /** The members' addresses. The sidecar monitors the first one. */
 export const WORST_MEMBERS: readonly string[] = Array.from(

@@ -6,9 +6,9 @@ import { readFileSync } from 'node:fs';
 import { createServer as createHttpServer, type Server } from 'node:http';
 import { connect, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { startStandIn, ZOOKEEPER_PORTS } from '../demo/stand-in.ts';
-import { createLeaderReport } from '../http/sample-report.ts';
-import { untilStdinEnds } from '../support/programs.ts';
+import { createLeaderReport } from '../../agent/http/sample-report.ts';
+import { startStandIn, ZOOKEEPER_PORTS } from '../../demo/stand-in.ts';
+import { untilStdinEnds } from '../../support/programs.ts';
 import { WORST_MEMBERS, WORST_PORT } from './worst-case.ts';
 
 const SOCKETS = 4_000;
@@ -80,5 +80,5 @@ function getAdminResponse(url: string): string {
 }
 
 function fixture(name: string): string {
-  return readFileSync(new URL(`../fixtures/${name}`, import.meta.url), 'utf8');
+  return readFileSync(new URL(`../../fixtures/${name}`, import.meta.url), 'utf8');
 }

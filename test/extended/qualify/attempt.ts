@@ -3,8 +3,8 @@ import { spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { closeSync, mkdirSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { killMarkedProcesses, listMarkedProcesses } from '../runner/marked-processes.ts';
-import { waitForExit } from '../support/programs.ts';
+import { killMarkedProcesses, listMarkedProcesses } from '../../runner/marked-processes.ts';
+import { waitForExit } from '../../support/programs.ts';
 import type { Check } from './check.ts';
 import { appendEntry, type Ended, type JournalFile, readJournal, type Verdict } from './journal.ts';
 

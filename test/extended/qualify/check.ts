@@ -1,4 +1,4 @@
-import { readSummary } from '../runner/summary.ts';
+import { readSummary } from '../../runner/summary.ts';
 import type { Verdict } from './journal.ts';
 
 /** The smallest part of a qualification that has a result of its own. */

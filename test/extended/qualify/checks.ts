@@ -1,10 +1,11 @@
 /** The checks that qualify a release. Each runs one of the existing runners on one file. */
+
+import { resolveTestPath } from '../../runner/parts.ts';
+import { getSummaryPath, listReporterOptions } from '../../runner/summary.ts';
+import { run } from '../../support/programs.ts';
 import { findNodePid } from '../cluster/local-node.ts';
 import { selectClusterFiles } from '../cluster/selection.ts';
 import { selectLabFiles } from '../lab/selection.ts';
-import { resolveTestPath } from '../runner/parts.ts';
-import { getSummaryPath, listReporterOptions } from '../runner/summary.ts';
-import { run } from '../support/programs.ts';
 import { type Check, judgeByExitCode, judgeTestFile } from './check.ts';
 
 const NODE = [process.execPath];
@@ -27,7 +28,7 @@ function defineFileCheck(part: string, file: string, ...options: readonly string
     name: `${part}/${file.replace(/\.test\.ts$/, '')}`,
     buildCommand: (scratch) => [
       ...NODE,
-      resolveTestPath(`${part}/run.ts`),
+      resolveTestPath(`extended/${part}/run.ts`),
       ...options,
       `--summaries=${scratch}`,
       file,
@@ -42,7 +43,8 @@ function defineClusterCheck(file: string): Check {
     ...defineFileCheck('cluster', file),
     async stopServices(pids) {
       // A node that this check has not started belongs to someone else.
-      if (pids.includes(findNodePid() ?? -1)) await run(resolveTestPath('cluster/node/down'), []);
+      if (pids.includes(findNodePid() ?? -1))
+        await run(resolveTestPath('extended/cluster/node/down'), []);
     },
   };
 }
@@ -52,7 +54,10 @@ function defineLabCheck(file: string): Check {
 }
 
 function sweepLab(): Promise<string> {
-  return run(process.execPath, [...NODE.slice(1), resolveTestPath('qualify/sweep-lab.ts')]);
+  return run(process.execPath, [
+    ...NODE.slice(1),
+    resolveTestPath('extended/qualify/sweep-lab.ts'),
+  ]);
 }
 
 /** The simulation draws a new seed for each run. */

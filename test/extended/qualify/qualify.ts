@@ -5,7 +5,7 @@ import { mkdirSync, realpathSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { basename, join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { selectByWords } from '../runner/names.ts';
+import { selectByWords } from '../../runner/names.ts';
 import { type AttemptContext, attemptCheck, cleanUp } from './attempt.ts';
 import type { Check } from './check.ts';
 import {

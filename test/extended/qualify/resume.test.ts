@@ -13,8 +13,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { describe, it, type TestContext } from 'node:test';
-import { eventually } from '../support/eventually.ts';
-import { buildTestProgramArguments, waitForExit } from '../support/programs.ts';
+import { eventually } from '../../support/eventually.ts';
+import { buildTestProgramArguments, waitForExit } from '../../support/programs.ts';
 import { describeCommit } from './commit.ts';
 
 const TIMEOUT_MS = 60_000;
@@ -31,7 +31,7 @@ function createCheckout(t: TestContext, scripts: Readonly<Record<string, string>
   write({ a: 'true', b: 'true', c: 'true', commit: 'first', version: '1.0.0', ...scripts });
   const start = (...args: string[]) => {
     write({ events: '', service: '' });
-    const argv = [...buildTestProgramArguments('qualify/fake-run.ts'), folder, ...args];
+    const argv = [...buildTestProgramArguments('extended/qualify/fake-run.ts'), folder, ...args];
     const env = { ...process.env, CI: 'true', QUORUM_CLUSTER_SETUPS: 'etcd' };
     const child = spawn(process.execPath, argv, { env });
     const ended = Promise.all([waitForExit(child), text(child.stdout), text(child.stderr)]).then(

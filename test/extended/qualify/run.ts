@@ -21,16 +21,16 @@
  */
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { readPackageVersion } from '../../src/util/version.ts';
-import { resolveTestPath } from '../runner/parts.ts';
-import { run } from '../support/programs.ts';
+import { readPackageVersion } from '../../../src/common/util/version.ts';
+import { resolveTestPath } from '../../runner/parts.ts';
+import { run } from '../../support/programs.ts';
 import { listChecks } from './checks.ts';
 import { describeCommit } from './commit.ts';
 import { qualify } from './qualify.ts';
 
 const caches = process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache');
 const journalFile = {
-  path: resolveTestPath('qualify/journal.jsonl'),
+  path: resolveTestPath('extended/qualify/journal.jsonl'),
   version: readPackageVersion(),
 };
 

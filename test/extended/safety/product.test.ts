@@ -2,7 +2,7 @@
  * Plays a few runs with a fixed seed. A change of the product or of the generators can change the
  * counts in `expected-counts.json`. Rewrite that file with this command, and review the difference:
  *
- *   UPDATE_GOLDEN=1 node --test test/safety/product.test.ts
+ *   UPDATE_GOLDEN=1 node --test test/extended/safety/product.test.ts
  */
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';

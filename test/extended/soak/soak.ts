@@ -8,6 +8,7 @@ import { copyFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
+import { IMAGE_FLAGS } from '../../support/image-flags.ts';
 import { freshNode } from '../bench/fresh-node.ts';
 import { CONTAINER_LIMIT_MIB } from '../bench/memory.ts';
 import {
@@ -23,7 +24,6 @@ import { checkRequirements, NEEDS } from '../lab/harness/requirements.ts';
 import { waitUntilSettled } from '../lab/harness/scenario.ts';
 import { defineZooKeeper } from '../lab/systems/zookeeper/zookeeper.ts';
 import { LIVE_HEAP } from '../load/worst-case.ts';
-import { IMAGE_FLAGS } from '../support/image-flags.ts';
 import { type ClientCounts, listSoakFailures, type SoakSample, soakMarkdown } from './record.ts';
 import { takeSample } from './sample.ts';
 
@@ -110,7 +110,7 @@ async function watch({ ensemble, cgroup, forMs, keep }: Watch): Promise<Watched>
   if (member === undefined || pid === undefined) throw new Error('the agent did not start');
   let counts: ClientCounts | null = null;
   const origin = `http://${member.pod.address}:${AGENT_PORT}`;
-  const clients = startInFabric(ensemble.fabric, 'soak/clients.ts', [origin], (line) => {
+  const clients = startInFabric(ensemble.fabric, 'extended/soak/clients.ts', [origin], (line) => {
     counts = JSON.parse(line);
   });
   const startMs = performance.now();

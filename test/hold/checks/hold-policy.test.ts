@@ -1,20 +1,25 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { formatStopAnswer } from '../../../src/http/stop-allowed.ts';
-import type { ShutdownRequestState } from '../../../src/model/vocabulary.ts';
-import { consul } from '../../../src/profiles/consul.ts';
-import { kafkaKraft } from '../../../src/profiles/kafka-kraft.ts';
-import { redisSentinel } from '../../../src/profiles/redis-sentinel.ts';
-import { zookeeper } from '../../../src/profiles/zookeeper.ts';
-import type { MemberFacts } from '../../../src/quorum/ensemble/member-facts.ts';
-import type { EnsembleFacts } from '../../../src/quorum/ensemble/quorum-model.ts';
+import type { MemberFacts } from '../../../src/agent/quorum/ensemble/member-facts.ts';
+import type { EnsembleFacts } from '../../../src/agent/quorum/ensemble/quorum-model.ts';
+import type { ShutdownRequestState } from '../../../src/common/model/vocabulary.ts';
 import {
   decideIfServerMayStop,
   type StopDecisionInput,
-} from '../../../src/quorum/stop/hold-policy.ts';
-import type { MemberEvidence, StopEvidence } from '../../../src/quorum/stop/stop-facts.ts';
-import { MEMBER_CONDITIONS, type Scenario, simulate, toAddress } from '../simulated-ensemble.ts';
+} from '../../../src/hold/checks/hold-policy.ts';
+import type { MemberEvidence, StopEvidence } from '../../../src/hold/checks/stop-facts.ts';
+import { formatStopAnswer } from '../../../src/hold/stop-allowed.ts';
+import { consul } from '../../../src/systems/consul/profile.ts';
+import { kafkaKraft } from '../../../src/systems/kafka-kraft/profile.ts';
+import { redisSentinel } from '../../../src/systems/redis-sentinel/profile.ts';
+import { zookeeper } from '../../../src/systems/zookeeper/profile.ts';
+import {
+  MEMBER_CONDITIONS,
+  type Scenario,
+  simulate,
+  toAddress,
+} from '../../agent/quorum/simulated-ensemble.ts';
 
 const THREE: Scenario = { conditions: ['healthy', 'healthy', 'healthy'] };
 const FIVE: Scenario = { conditions: [...THREE.conditions, 'healthy', 'healthy'] };

@@ -1,20 +1,20 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { isStopSafe } from '../../../src/model/stop-checks.ts';
-import { cassandra } from '../../../src/profiles/cassandra.ts';
-import { redisCluster } from '../../../src/profiles/redis-cluster.ts';
-import { redisSentinel } from '../../../src/profiles/redis-sentinel.ts';
-import { zookeeper } from '../../../src/profiles/zookeeper.ts';
-import { assessStop } from '../../../src/quorum/stop/assess-stop.ts';
-import { buildStopFacts } from '../../../src/quorum/stop/stop-facts.ts';
+import { isStopSafe } from '../../../src/common/model/stop-checks.ts';
+import { assessStop } from '../../../src/hold/checks/assess-stop.ts';
+import { buildStopFacts } from '../../../src/hold/checks/stop-facts.ts';
+import { cassandra } from '../../../src/systems/cassandra/profile.ts';
+import { redisCluster } from '../../../src/systems/redis-cluster/profile.ts';
+import { redisSentinel } from '../../../src/systems/redis-sentinel/profile.ts';
+import { zookeeper } from '../../../src/systems/zookeeper/profile.ts';
 import {
   EVIDENCE_SOURCES,
   MEMBER_CONDITIONS,
   type Scenario,
   simulate,
   toAddress,
-} from '../simulated-ensemble.ts';
+} from '../../agent/quorum/simulated-ensemble.ts';
 
 const RUNS = 600;
 

@@ -1,8 +1,12 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { createHttpAdapter } from '../../src/collectors/server/http.ts';
-import { elasticsearch } from '../../src/profiles/elasticsearch.ts';
-import { queryStatus, serveHttp, serveResponses } from '../collectors/server/fake-servers.ts';
+import { createHttpAdapter } from '../../../src/agent/evidence/server/http.ts';
+import { elasticsearch } from '../../../src/systems/elasticsearch/profile.ts';
+import {
+  queryStatus,
+  serveHttp,
+  serveResponses,
+} from '../../agent/evidence/server/fake-servers.ts';
 import { readShardHealth, THREE_VOTERS, WITH_MASTER, WITHOUT_MASTER } from './shard-health.ts';
 
 async function queryWithHealth(t: TestContext, system: string, health: string) {

@@ -6,7 +6,10 @@ const RECORDINGS = z
   .record(z.string(), z.string())
   .parse(
     JSON.parse(
-      readFileSync(new URL('../fixtures/server-status/shard-health.json', import.meta.url), 'utf8'),
+      readFileSync(
+        new URL('../../fixtures/server-status/shard-health.json', import.meta.url),
+        'utf8',
+      ),
     ),
   );
 

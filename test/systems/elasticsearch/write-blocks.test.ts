@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { deriveStatusFromHttpResponses } from '../../src/collectors/server/http-rules.ts';
-import { queryStatus, serveResponses } from '../collectors/server/fake-servers.ts';
+import { deriveStatusFromHttpResponses } from '../../../src/agent/evidence/server/http-rules.ts';
+import { queryStatus, serveResponses } from '../../agent/evidence/server/fake-servers.ts';
 import { WITH_MASTER } from './shard-health.ts';
 
 const BLOCK = '{"retryable":false}';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { CLUSTER_FAILOVER } from '../../../../src/cli/rollout/handover/redis/cluster-failover.ts';
-import { serveRedis } from '../../../collectors/server/fake-servers.ts';
-import type { Fault } from './fake-sentinels.ts';
-import { createDependencies, FAILURES } from './faults.ts';
+import { CLUSTER_FAILOVER } from '../../../src/systems/redis-cluster/failover/failover.ts';
+import { serveRedis } from '../../agent/evidence/server/fake-servers.ts';
+import { createDependencies, FAILURES } from '../../cli/rollout/handover/faults.ts';
+import type { Fault } from '../redis-sentinel/fake-sentinels.ts';
 
 const PODS = {
   primary: 'db-0',

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import type { HandoverDependencies } from '../../../../src/cli/rollout/handover/procedure.ts';
-import { SENTINEL_FAILOVER } from '../../../../src/cli/rollout/handover/redis/sentinel-failover.ts';
+import { SENTINEL_FAILOVER } from '../../../src/systems/redis-sentinel/failover/failover.ts';
+import type { HandoverDependencies } from '../../../src/systems/shared/failover.ts';
+import { createDependencies, FAILURES } from '../../cli/rollout/handover/faults.ts';
 import { answerWith, editReplies, type Fault, serveSentinels } from './fake-sentinels.ts';
-import { createDependencies, FAILURES } from './faults.ts';
 
 const PODS = {
   primary: 'db-0',

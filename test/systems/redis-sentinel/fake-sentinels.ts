@@ -1,10 +1,10 @@
 /** Serves three pods with Redis and Sentinel, and records each state in which a write could be lost. */
 import type { TestContext } from 'node:test';
-import { type FakeReply, serveRedis } from '../../../collectors/server/fake-servers.ts';
-import { ADDRESSES } from '../../../commands/scan/captures.ts';
-import { listens, row } from '../../../links/rows.ts';
-import { fileText } from '../../../sockets/kernel-text.ts';
-import { type FakeMember, writeProcFolder } from '../fake-rollout.ts';
+import { listens, row } from '../../agent/connections/rows.ts';
+import { type FakeReply, serveRedis } from '../../agent/evidence/server/fake-servers.ts';
+import { fileText } from '../../agent/sockets/kernel-text.ts';
+import { type FakeMember, writeProcFolder } from '../../cli/rollout/fake-rollout.ts';
+import { ADDRESSES } from '../../cli/scan/captures.ts';
 
 /** Replaces a reply. The command takes effect only if `execute` is called, and null closes the connection. */
 export type Fault = (

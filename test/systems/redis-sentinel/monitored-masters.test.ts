@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { describeFailover, parseMasters } from '../../src/collectors/redis/monitored-masters.ts';
+import {
+  describeFailover,
+  parseMasters,
+} from '../../../src/systems/redis-sentinel/status/monitored-masters.ts';
 
 /** Returns an entry of `SENTINEL MASTERS` for a master that the sentinel has not marked as down. */
 function listMaster(name: string, silentMs: number, downAfterMs = 5_000): string[] {

@@ -1,9 +1,9 @@
 /** Tests what the adapter learns about each group that a sentinel monitors. */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { SERVER_REQUEST_LIMITS } from '../../../src/collectors/bounded.ts';
-import { createSentinelAdapter } from '../../../src/collectors/redis/sentinel.ts';
-import { queryStatus, serveRedis } from './fake-servers.ts';
+import { SERVER_REQUEST_LIMITS } from '../../../src/common/io/bounded.ts';
+import { createSentinelAdapter } from '../../../src/systems/redis-sentinel/status/adapter.ts';
+import { queryStatus, serveRedis } from '../../agent/evidence/server/fake-servers.ts';
 
 type Fields = Readonly<Record<string, string>>;
 

@@ -1,11 +1,15 @@
+import { parseBoundedJson } from '../../../common/io/bounded.ts';
+import {
+  type HttpGetOptions,
+  type HttpGetResult,
+  sendHttpGetWithLimits,
+} from '../../../common/io/bounded-get.ts';
 import type {
   EnvoyAdminRequestName,
   EnvoyConnectFailureCount,
   EnvoyResponse,
-} from '../../model/evidence.ts';
-import type { Address } from '../../model/socket.ts';
-import { parseBoundedJson } from '../bounded.ts';
-import { type HttpGetOptions, type HttpGetResult, sendHttpGetWithLimits } from '../bounded-get.ts';
+} from '../../../common/model/evidence.ts';
+import type { Address } from '../../../common/model/socket.ts';
 import { listClusters, readConnectFailures, readInboundClusters } from './clusters.ts';
 import { parseEnvoyServerInfo } from './info.ts';
 import { readInboundListeners, WILDCARD_ADDRESSES } from './listeners.ts';

@@ -1,7 +1,11 @@
-import type { IstioResourceName, OutboundTlsConfig, PolicyDenial } from '../../model/evidence.ts';
-import { MAX_NAMED_POLICIES } from '../../model/evidence-schema.ts';
-import { getField, getList, getString } from '../../util/pure/json-fields.ts';
-import { matchAny, negate } from '../../util/pure/match.ts';
+import type {
+  IstioResourceName,
+  OutboundTlsConfig,
+  PolicyDenial,
+} from '../../../common/model/evidence.ts';
+import { MAX_NAMED_POLICIES } from '../../../common/model/evidence-schema.ts';
+import { getField, getList, getString } from '../../../common/util/pure/json-fields.ts';
+import { matchAny, negate } from '../../../common/util/pure/match.ts';
 import type { EnvoyInfo } from './info.ts';
 import { type FilterChains, isHttpChain, listPeerChains } from './listeners.ts';
 import { type MemberConnection, matchPolicy } from './rbac-rules.ts';

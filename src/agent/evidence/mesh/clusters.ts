@@ -2,9 +2,8 @@ import type {
   EnvoyConnectFailureCount,
   InboundForwardingTarget,
   OutboundTlsConfig,
-} from '../../model/evidence.ts';
-import type { Address } from '../../model/socket.ts';
-import { parseAddress } from '../../sockets/printed-address.ts';
+} from '../../../common/model/evidence.ts';
+import type { Address } from '../../../common/model/socket.ts';
 import {
   getField,
   getIntegerOrZero,
@@ -12,7 +11,8 @@ import {
   getNonNegativeInteger,
   getString,
   getTopLevelArray,
-} from '../../util/pure/json-fields.ts';
+} from '../../../common/util/pure/json-fields.ts';
+import { parseAddress } from '../../sockets/printed-address.ts';
 import { findOriginatingIstioResource } from './listeners.ts';
 
 /**

@@ -1,6 +1,6 @@
-import type { Address } from '../../model/socket.ts';
+import type { Address } from '../../../common/model/socket.ts';
+import { getField, getString } from '../../../common/util/pure/json-fields.ts';
 import { parseAddress } from '../../sockets/printed-address.ts';
-import { getField, getString } from '../../util/pure/json-fields.ts';
 
 /**
  * The proxy's version, pod identity and port redirection, from Envoy's `/server_info` endpoint.

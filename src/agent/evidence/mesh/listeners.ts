@@ -1,11 +1,15 @@
-import type { InboundProtocol, IstioResourceName, MtlsMode } from '../../model/evidence.ts';
+import type {
+  InboundProtocol,
+  IstioResourceName,
+  MtlsMode,
+} from '../../../common/model/evidence.ts';
 import {
   getField,
   getList,
   getNonNegativeInteger,
   getString,
   getTopLevelArray,
-} from '../../util/pure/json-fields.ts';
+} from '../../../common/util/pure/json-fields.ts';
 
 /** The addresses that mean "all interfaces". */
 export const WILDCARD_ADDRESSES = ['0.0.0.0', '::'];

@@ -1,4 +1,4 @@
-import { getList, getString } from '../../util/pure/json-fields.ts';
+import { getList, getString } from '../../../common/util/pure/json-fields.ts';
 import {
   type FilterChains,
   findOriginatingIstioResource,

@@ -1,6 +1,6 @@
 import ipaddr from 'ipaddr.js';
-import type { Address } from '../../model/socket.ts';
-import { getString } from '../../util/pure/json-fields.ts';
+import type { Address } from '../../../common/model/socket.ts';
+import { getString } from '../../../common/util/pure/json-fields.ts';
 
 /**
  * Returns true if the pod's annotations let connections to `port` on other members bypass the

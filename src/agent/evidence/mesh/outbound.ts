@@ -1,5 +1,5 @@
-import type { OutboundTlsConfig } from '../../model/evidence.ts';
-import { getString } from '../../util/pure/json-fields.ts';
+import type { OutboundTlsConfig } from '../../../common/model/evidence.ts';
+import { getString } from '../../../common/util/pure/json-fields.ts';
 import {
   keepsDestination,
   listOwnOutboundClusters,

@@ -1,10 +1,10 @@
-import type { EnvoyPortConfig } from '../../model/evidence.ts';
+import type { EnvoyPortConfig } from '../../../common/model/evidence.ts';
 import {
   getField,
   getList,
   getNonNegativeInteger,
   getString,
-} from '../../util/pure/json-fields.ts';
+} from '../../../common/util/pure/json-fields.ts';
 import {
   isEvaluatedRbacFilter,
   listSubjectAltNameMatchers,

@@ -1,5 +1,5 @@
-import { hashText } from '../../util/pure/hash.ts';
-import { getString } from '../../util/pure/json-fields.ts';
+import { hashText } from '../../../common/util/pure/hash.ts';
+import { getString } from '../../../common/util/pure/json-fields.ts';
 import { isEvaluatedRbacFilter } from './authorization.ts';
 import type { PathSide, PortPath } from './path.ts';
 

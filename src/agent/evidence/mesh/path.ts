@@ -1,6 +1,6 @@
-import type { EnvoyPortConfig } from '../../model/evidence.ts';
-import { MAX_NAMED_RESOURCES } from '../../model/evidence-schema.ts';
-import { getField, getIntegerOrZero, getList } from '../../util/pure/json-fields.ts';
+import type { EnvoyPortConfig } from '../../../common/model/evidence.ts';
+import { MAX_NAMED_RESOURCES } from '../../../common/model/evidence-schema.ts';
+import { getField, getIntegerOrZero, getList } from '../../../common/util/pure/json-fields.ts';
 import { listPolicyNames } from './authorization.ts';
 import { type FilterChains, findOriginatingIstioResource } from './listeners.ts';
 

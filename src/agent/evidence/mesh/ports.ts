@@ -2,9 +2,9 @@ import type {
   EnvoyPortConfig,
   InboundForwardingTarget,
   LoopbackForwardingCause,
-} from '../../model/evidence.ts';
-import { LOOPBACK_FORWARDING_CAUSES } from '../../model/vocabulary.ts';
-import { getString } from '../../util/pure/json-fields.ts';
+} from '../../../common/model/evidence.ts';
+import { LOOPBACK_FORWARDING_CAUSES } from '../../../common/model/vocabulary.ts';
+import { getString } from '../../../common/util/pure/json-fields.ts';
 import { findPolicyDenial } from './authorization.ts';
 import type { InboundClusters } from './clusters.ts';
 import { type EnvoyInfo, isPortRedirectedToProxy } from './info.ts';

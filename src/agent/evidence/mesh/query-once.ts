@@ -1,5 +1,5 @@
-import { listPeerPorts, type Profile } from '../../model/profile.ts';
-import { PROXY_REQUEST_LIMITS } from '../bounded.ts';
+import { PROXY_REQUEST_LIMITS } from '../../../common/io/bounded.ts';
+import { listPeerPorts, type Profile } from '../../../common/model/profile.ts';
 import type { EnvoyAdminQueryOptions } from './admin.ts';
 
 export async function queryMeshProxy(profile: Profile, admin: Partial<EnvoyAdminQueryOptions>) {

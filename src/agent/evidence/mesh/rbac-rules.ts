@@ -4,8 +4,8 @@ import {
   getList,
   getNonNegativeInteger,
   getString,
-} from '../../util/pure/json-fields.ts';
-import { type Match, matchAll, matchAny, negate } from '../../util/pure/match.ts';
+} from '../../../common/util/pure/json-fields.ts';
+import { type Match, matchAll, matchAny, negate } from '../../../common/util/pure/match.ts';
 
 /** The parts of a workload's SPIFFE identity. A part is null if it is unknown. */
 interface WorkloadIdentity {

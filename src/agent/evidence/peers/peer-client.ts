@@ -1,15 +1,15 @@
-import { isInlineClientConfig, readClientConfig } from '../config/web-config.ts';
-import type { InlineOrFileSecret } from '../model/web-config.ts';
-import { getErrorMessage } from '../util/pure/errors.ts';
-import { readRegularFile } from '../util/regular-file.ts';
-import { encodeBasicAuth, type HttpClientConfig } from './client-connection.ts';
-import { type TextFileReader, watchFiles } from './file-watcher.ts';
+import { encodeBasicAuth, type HttpClientConfig } from '../../../common/io/client-connection.ts';
+import { type TextFileReader, watchFiles } from '../../../common/io/file-watcher.ts';
 import {
   findCertifiedName,
   readSecretConfigText,
   readSecretText,
   validatePemTexts,
-} from './secret-files.ts';
+} from '../../../common/io/secret-files.ts';
+import type { InlineOrFileSecret } from '../../../common/model/web-config.ts';
+import { getErrorMessage } from '../../../common/util/pure/errors.ts';
+import { readRegularFile } from '../../../common/util/regular-file.ts';
+import { isInlineClientConfig, readClientConfig } from '../../config/web-config.ts';
 
 const INLINE_CONFIG_NAME = 'the inline client configuration';
 

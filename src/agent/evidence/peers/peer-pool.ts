@@ -1,5 +1,5 @@
-import type { PeerResponse } from '../model/evidence.ts';
-import type { HttpClientConfig } from './client-connection.ts';
+import type { HttpClientConfig } from '../../../common/io/client-connection.ts';
+import type { PeerResponse } from '../../../common/model/evidence.ts';
 import {
   PEER_REQUEST_LIMITS,
   type PeerTarget,

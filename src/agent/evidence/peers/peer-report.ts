@@ -1,15 +1,20 @@
 /** Parses the report of another member's sidecar, which is untrusted input. */
 
-import type { MemberReport, PeerResponse, PossiblyIncompleteList } from '../model/evidence.ts';
-import { LINK_STATES, MESH_KINDS } from '../model/link.ts';
+import { parseBoundedJson } from '../../../common/io/bounded.ts';
+import type {
+  MemberReport,
+  PeerResponse,
+  PossiblyIncompleteList,
+} from '../../../common/model/evidence.ts';
+import { LINK_STATES, MESH_KINDS } from '../../../common/model/link.ts';
 import {
   listVotersByState,
   type ReportedVoter,
   type SharedQuorumValues,
   selectSharedQuorumFields,
-} from '../model/member-report.ts';
-import type { WatchedPrimary } from '../model/server-status.ts';
-import { CHECK_RESULTS } from '../model/stop-checks.ts';
+} from '../../../common/model/member-report.ts';
+import type { WatchedPrimary } from '../../../common/model/server-status.ts';
+import { CHECK_RESULTS } from '../../../common/model/stop-checks.ts';
 import {
   COORDINATOR_HEARTBEATS,
   DIGEST_GAPS,
@@ -25,12 +30,11 @@ import {
   SHUTDOWN_REQUEST_STATES,
   VOTE_EVIDENCE,
   VOTER_STATES,
-} from '../model/vocabulary.ts';
-import type { NamedVoterWeight } from '../model/vote-weights.ts';
-import { OUTAGE_REASONS } from '../problems/outage-reasons.ts';
-import { getField, getList } from '../util/pure/json-fields.ts';
-import { parseBoundedJson } from './bounded.ts';
-import { extractHost } from './server/hosts.ts';
+} from '../../../common/model/vocabulary.ts';
+import type { NamedVoterWeight } from '../../../common/model/vote-weights.ts';
+import { OUTAGE_REASONS } from '../../../common/problems/outage-reasons.ts';
+import { getField, getList } from '../../../common/util/pure/json-fields.ts';
+import { extractHost } from '../../../systems/shared/status/hosts.ts';
 
 /**
  * Size limits for a report from another member's sidecar. Even a report with hundreds of members

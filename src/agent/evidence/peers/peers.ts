@@ -1,7 +1,7 @@
-import type { PeerResponse, QueryableMember } from '../model/evidence.ts';
-import type { Address } from '../model/socket.ts';
-import { type HttpGetResult, sendHttpGetWithLimits } from './bounded-get.ts';
-import type { HttpClientConfig } from './client-connection.ts';
+import { type HttpGetResult, sendHttpGetWithLimits } from '../../../common/io/bounded-get.ts';
+import type { HttpClientConfig } from '../../../common/io/client-connection.ts';
+import type { PeerResponse, QueryableMember } from '../../../common/model/evidence.ts';
+import type { Address } from '../../../common/model/socket.ts';
 import { parsePeerReportResponse } from './peer-report.ts';
 
 /** The address of the quorum-probe sidecar in another member's pod. */

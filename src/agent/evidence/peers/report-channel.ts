@@ -1,12 +1,12 @@
 import type { Socket } from 'node:net';
-import { PEER_REPORT_POLLING_ENDPOINT } from '../model/report-channel.ts';
-import { createBoundedBuffer } from './bounded.ts';
+import { createBoundedBuffer } from '../../../common/io/bounded.ts';
 import {
   createHttpGetRequest,
   type HttpGetOptions,
   type HttpGetResult,
   startHttpTimeout,
-} from './bounded-get.ts';
+} from '../../../common/io/bounded-get.ts';
+import { PEER_REPORT_POLLING_ENDPOINT } from '../../../common/model/report-channel.ts';
 
 /**
  * A persistent connection for polling the report of another member's sidecar. The client sends a

@@ -1,5 +1,5 @@
-import type { Profile } from '../model/profile.ts';
-import { PROFILES } from './index.ts';
+import type { Profile } from '../../../common/model/profile.ts';
+import { PROFILES } from '../../../systems/index.ts';
 
 function listStatusPatterns({ status }: Profile): readonly (string | undefined)[] {
   if (status?.protocol !== 'http') return [];

@@ -1,21 +1,21 @@
-import type { HttpStatusQuery } from '../../model/profile.ts';
+import type { HttpStatusQuery } from '../../../common/model/profile.ts';
 import {
   createServerStatus,
   type ServerMember,
   type ServerRole,
   type ServerStatus,
-} from '../../model/server-status.ts';
-import { MAX_SERVER_MEMBERS } from '../../model/vocabulary.ts';
-import { isBuiltInStatusPattern } from '../../profiles/patterns.ts';
+} from '../../../common/model/server-status.ts';
+import { MAX_SERVER_MEMBERS } from '../../../common/model/vocabulary.ts';
 import {
   type BacktrackingBudget,
   compileProfilePattern,
   type ProfilePattern,
-} from '../../util/profile-pattern.ts';
-import { groupBy, memoizeLast } from '../../util/pure/collections.ts';
-import { getField } from '../../util/pure/json-fields.ts';
-import { validateReportedMemberList } from './adapter.ts';
-import { extractHost } from './hosts.ts';
+} from '../../../common/util/profile-pattern.ts';
+import { groupBy, memoizeLast } from '../../../common/util/pure/collections.ts';
+import { getField } from '../../../common/util/pure/json-fields.ts';
+import { validateReportedMemberList } from '../../../systems/shared/status/adapter.ts';
+import { extractHost } from '../../../systems/shared/status/hosts.ts';
+import { isBuiltInStatusPattern } from './built-in-patterns.ts';
 
 /**
  * The response to a status request. A profile refers to its parts with paths such as `health.code`

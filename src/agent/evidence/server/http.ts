@@ -1,12 +1,16 @@
 import type { Agent } from 'node:http';
-import type { HttpStatusQuery } from '../../model/profile.ts';
-import { createServerStatus, isReadable, type ServerStatus } from '../../model/server-status.ts';
-import { http } from '../../util/node-http.ts';
-import { PatternTimeoutError } from '../../util/profile-pattern.ts';
-import { getField } from '../../util/pure/json-fields.ts';
-import { createBoundedBuffer, parseBoundedJson } from '../bounded.ts';
-import { readBasicCredentials } from '../client-connection.ts';
-import type { ServerStatusAdapter } from './adapter.ts';
+import { createBoundedBuffer, parseBoundedJson } from '../../../common/io/bounded.ts';
+import { readBasicCredentials } from '../../../common/io/client-connection.ts';
+import type { HttpStatusQuery } from '../../../common/model/profile.ts';
+import {
+  createServerStatus,
+  isReadable,
+  type ServerStatus,
+} from '../../../common/model/server-status.ts';
+import { http } from '../../../common/util/node-http.ts';
+import { PatternTimeoutError } from '../../../common/util/profile-pattern.ts';
+import { getField } from '../../../common/util/pure/json-fields.ts';
+import type { ServerStatusAdapter } from '../../../systems/shared/status/adapter.ts';
 import {
   convertErrorToServerStatus,
   createResponseTooLargeError,
@@ -15,7 +19,9 @@ import {
   RequestError,
   type ServerTarget,
   startRequestTimeout,
-} from './connection.ts';
+} from '../../../systems/shared/status/connection.ts';
+import { describeConnectionFailure } from '../../../systems/shared/status/new-connections.ts';
+import { getPauseWithoutLoginMs, hasLogin } from '../../../systems/shared/status/rejections.ts';
 import {
   deriveStatusFromHttpResponses,
   findUnreadRequest,
@@ -23,8 +29,6 @@ import {
   MAX_MATCHED_LENGTH,
   matchesAll,
 } from './http-rules.ts';
-import { describeConnectionFailure } from './new-connections.ts';
-import { getPauseWithoutLoginMs, hasLogin } from './rejections.ts';
 
 type StatusRequest = HttpStatusQuery['requests'][number];
 type Login = NonNullable<HttpStatusQuery['login']>;

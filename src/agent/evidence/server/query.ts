@@ -1,19 +1,27 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isTlsPort, listStatusPorts, type Profile, type StatusQuery } from '../../model/profile.ts';
-import { createServerStatus, isReadable } from '../../model/server-status.ts';
-import { SERVER_REQUEST_LIMITS } from '../bounded.ts';
-import type { HttpClientConfig } from '../client-connection.ts';
-import type { ServerResponse, ServerStatusAdapter } from './adapter.ts';
-import type { ServerTarget } from './connection.ts';
+import { SERVER_REQUEST_LIMITS } from '../../../common/io/bounded.ts';
+import type { HttpClientConfig } from '../../../common/io/client-connection.ts';
+import {
+  isTlsPort,
+  listStatusPorts,
+  type Profile,
+  type StatusQuery,
+} from '../../../common/model/profile.ts';
+import { createServerStatus, isReadable } from '../../../common/model/server-status.ts';
+import type {
+  ServerResponse,
+  ServerStatusAdapter,
+} from '../../../systems/shared/status/adapter.ts';
+import type { ServerTarget } from '../../../systems/shared/status/connection.ts';
 import {
   chooseLocalServerEndpoint,
   type Endpoint,
   findAdminServer,
   type LocalListeners,
-} from './hosts.ts';
-import { addLoginFallback, markRejectedLogins } from './logins.ts';
-import { addNewConnectionTest } from './new-connections.ts';
-import { limitRejectedQueries } from './rejections.ts';
+} from '../../../systems/shared/status/hosts.ts';
+import { addLoginFallback, markRejectedLogins } from '../../../systems/shared/status/logins.ts';
+import { addNewConnectionTest } from '../../../systems/shared/status/new-connections.ts';
+import { limitRejectedQueries } from '../../../systems/shared/status/rejections.ts';
 import { listDataServerPorts } from './stop-requirements.ts';
 
 interface StatusAdapterOptions {
@@ -57,22 +65,32 @@ async function loadProtocolAdapter(
       return addLoginFallback((await import('./http.ts')).createHttpAdapter(query, clock), clock);
     case 'zookeeper':
     case 'clickhouse-keeper': {
-      const { createSrvrAdapter, createZooKeeperAdapter } = await import('../zookeeper/adapter.ts');
+      const { createSrvrAdapter, createZooKeeperAdapter } = await import(
+        '../../../systems/zookeeper/status/adapter.ts'
+      );
       return query.protocol === 'zookeeper' && !options.srvrOnly
         ? createZooKeeperAdapter(options)
         : createSrvrAdapter();
     }
     case 'kafka':
-      return (await import('../kafka/adapter.ts')).createKafkaAdapter(options);
+      return (await import('../../../systems/kafka-kraft/status/adapter.ts')).createKafkaAdapter(
+        options,
+      );
     case 'cassandra':
       return addLoginFallback(
-        (await import('../cassandra/adapter.ts')).createCassandraAdapter(clock),
+        (await import('../../../systems/cassandra/status/adapter.ts')).createCassandraAdapter(
+          clock,
+        ),
         clock,
       );
     case 'redis-cluster':
-      return (await import('../redis/cluster.ts')).createRedisClusterAdapter(options);
+      return (
+        await import('../../../systems/redis-cluster/status/adapter.ts')
+      ).createRedisClusterAdapter(options);
     case 'redis-sentinel':
-      return (await import('../redis/sentinel.ts')).createSentinelAdapter(options);
+      return (
+        await import('../../../systems/redis-sentinel/status/adapter.ts')
+      ).createSentinelAdapter(options);
   }
 }
 

@@ -1,8 +1,11 @@
-import type { Profile } from '../../model/profile.ts';
-import { recordServerStatus, type TrackedServerStatus } from '../../model/server-status.ts';
-import type { ServerResponse } from './adapter.ts';
-import type { ServerTarget } from './connection.ts';
-import type { Endpoint } from './hosts.ts';
+import type { Profile } from '../../../common/model/profile.ts';
+import {
+  recordServerStatus,
+  type TrackedServerStatus,
+} from '../../../common/model/server-status.ts';
+import type { ServerResponse } from '../../../systems/shared/status/adapter.ts';
+import type { ServerTarget } from '../../../systems/shared/status/connection.ts';
+import type { Endpoint } from '../../../systems/shared/status/hosts.ts';
 import { queryServerOnce, type Timers } from './query.ts';
 
 const INTERVAL_MS = 1_000;

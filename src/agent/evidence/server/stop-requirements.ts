@@ -1,6 +1,6 @@
-import { listOptionalDataPorts, type Profile } from '../../model/profile.ts';
-import type { StopRequirements } from '../../model/stop-checks.ts';
-import { canShowStopRisk } from '../../profiles/system.ts';
+import { listOptionalDataPorts, type Profile } from '../../../common/model/profile.ts';
+import type { StopRequirements } from '../../../common/model/stop-checks.ts';
+import { canShowStopRisk } from '../../../systems/shared/profile.ts';
 
 /** States what a stop depends on, by what the profile's status protocol can show. */
 export function getStopRequirements(profile: Profile): StopRequirements {

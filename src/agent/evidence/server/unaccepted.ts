@@ -2,8 +2,8 @@
  * Keeps the sidecar from filling the accept queue of a server that accepts no connections. The kernel keeps a connection
  * in that queue after its request has timed out, and drops the connections of clients once the queue is full.
  */
-import { MIN_TIMEOUTS } from '../../model/server-status.ts';
-import type { ServerResponse } from './adapter.ts';
+import { MIN_TIMEOUTS } from '../../../common/model/server-status.ts';
+import type { ServerResponse } from '../../../systems/shared/status/adapter.ts';
 
 /**
  * Creates a function that sends a request, or repeats the latest failure until the accept queue has shrunk. The first

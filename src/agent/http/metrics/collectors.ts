@@ -1,4 +1,4 @@
-import { MTLS_MODES } from '../../model/vocabulary.ts';
+import { MTLS_MODES } from '../../../common/model/vocabulary.ts';
 import {
   defineCounter,
   defineCurrentSeries,

@@ -1,5 +1,5 @@
-import type { SidecarCounters } from '../../model/agent-view.ts';
-import type { Report } from '../../model/report.ts';
+import type { SidecarCounters } from '../../../common/model/agent-view.ts';
+import type { Report } from '../../../common/model/report.ts';
 import type { MonitoredTargets } from '../health.ts';
 
 /** The labels of `quorum_probe_build_info`. */

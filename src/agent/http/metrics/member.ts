@@ -1,8 +1,8 @@
-import { toVerdictChangeKey } from '../../model/agent-view.ts';
-import type { PeerReport } from '../../model/report.ts';
-import { HEALTH_VERDICTS, MEMBER_ROLES } from '../../model/vocabulary.ts';
-import { FINDING_SEVERITIES, listAlertedFindings } from '../../problems/findings.ts';
-import { hashText } from '../../util/pure/hash.ts';
+import { toVerdictChangeKey } from '../../../common/model/agent-view.ts';
+import type { PeerReport } from '../../../common/model/report.ts';
+import { HEALTH_VERDICTS, MEMBER_ROLES } from '../../../common/model/vocabulary.ts';
+import { FINDING_SEVERITIES, listAlertedFindings } from '../../../common/problems/findings.ts';
+import { hashText } from '../../../common/util/pure/hash.ts';
 import {
   defineCounter,
   defineCurrentSeries,

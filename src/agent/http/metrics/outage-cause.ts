@@ -1,5 +1,5 @@
-import { createNameShortener } from '../../model/member-names.ts';
-import { OUTAGE_SENTENCES, rankSentence } from '../../problems/outage-causes.ts';
+import { createNameShortener } from '../../../common/model/member-names.ts';
+import { OUTAGE_SENTENCES, rankSentence } from '../../../common/problems/outage-causes.ts';
 import { defineGauge, type MetricsInput, type Sample } from './definition.ts';
 
 function toSample(code: keyof typeof OUTAGE_SENTENCES, member: string, reason = ''): Sample {

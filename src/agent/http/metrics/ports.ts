@@ -1,6 +1,10 @@
-import type { ListenerBindScope } from '../../model/link.ts';
-import type { InterfaceReport, KernelTcpCounters, PortReport } from '../../model/report.ts';
-import { TCP_STATES } from '../../model/socket.ts';
+import type { ListenerBindScope } from '../../../common/model/link.ts';
+import type {
+  InterfaceReport,
+  KernelTcpCounters,
+  PortReport,
+} from '../../../common/model/report.ts';
+import { TCP_STATES } from '../../../common/model/socket.ts';
 import {
   defineCounter,
   defineGauge,

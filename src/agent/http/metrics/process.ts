@@ -1,5 +1,5 @@
 import { monitorEventLoopDelay } from 'node:perf_hooks';
-import { SCAN_ERRORS } from '../../model/agent-view.ts';
+import { SCAN_ERRORS } from '../../../common/model/agent-view.ts';
 import {
   defineCounter,
   defineCurrentSeries,

@@ -1,13 +1,13 @@
-import { PROXY_REQUEST_LIMITS } from '../collectors/bounded.ts';
-import type { queryConnectFailures, queryEnvoy } from '../collectors/envoy/admin.ts';
+import { PROXY_REQUEST_LIMITS } from '../../../common/io/bounded.ts';
 import type {
   EnvoyAdminRequestName,
   EnvoyConnectFailureCount,
   EnvoyResponse,
   QueryableMember,
   TimestampedResponse,
-} from '../model/evidence.ts';
-import type { Address } from '../model/socket.ts';
+} from '../../../common/model/evidence.ts';
+import type { Address } from '../../../common/model/socket.ts';
+import type { queryConnectFailures, queryEnvoy } from '../../evidence/mesh/admin.ts';
 
 /**
  * How often Envoy's configuration is read. Envoy closes connections 45 s after some configuration

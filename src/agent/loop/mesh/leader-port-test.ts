@@ -4,13 +4,17 @@
  * while a stop is being considered. A leader asks its followers for the test through its report.
  */
 import { isDeepStrictEqual } from 'node:util';
-import type { LeaderPortTestState, MemberReport, QueryableMember } from '../../model/evidence.ts';
-import { SETTLE_MS } from '../../quorum/stop/stop-facts.ts';
+import type {
+  LeaderPortTestState,
+  MemberReport,
+  QueryableMember,
+} from '../../../common/model/evidence.ts';
+import { SETTLE_MS } from '../../../hold/checks/stop-facts.ts';
 import {
   chooseHoldMs,
   type ElectionCheckDependencies,
   MIN_TEST_INTERVAL_MS,
-} from './election-check.ts';
+} from '../peers/election-check.ts';
 
 /** A leader's request outlasts the call of `/stop-allowed`, so that a late result serves the next call. */
 const REQUEST_MS = 2 * SETTLE_MS;

@@ -2,10 +2,10 @@
  * Tests the paths through a service mesh while no stop is pending, so that a fault is reported early.
  * Outside a mesh, it repeats only a test that has failed before a stop, until that test passes.
  */
-import type { MeshTestResult, QueryResults } from '../model/evidence.ts';
-import type { Report } from '../model/report.ts';
-import { MAX_ELECTION_MS } from '../quorum/stop/stop-facts.ts';
-import { type ElectionPortCheck, MIN_TEST_INTERVAL_MS } from './stop/election-check.ts';
+import type { MeshTestResult, QueryResults } from '../../../common/model/evidence.ts';
+import type { Report } from '../../../common/model/report.ts';
+import { MAX_ELECTION_MS } from '../../../hold/checks/stop-facts.ts';
+import { type ElectionPortCheck, MIN_TEST_INTERVAL_MS } from '../peers/election-check.ts';
 
 /** The servers log every test, so working paths are tested rarely. */
 const WORKING_INTERVAL_MS = 300_000;

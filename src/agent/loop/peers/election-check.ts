@@ -1,8 +1,8 @@
-import type { PortState } from '../../collectors/port-test.ts';
-import type { QueryableMember, QueryResults } from '../../model/evidence.ts';
-import type { Report } from '../../model/report.ts';
-import type { Address } from '../../model/socket.ts';
-import { SETTLE_MS } from '../../quorum/stop/stop-facts.ts';
+import type { QueryableMember, QueryResults } from '../../../common/model/evidence.ts';
+import type { Report } from '../../../common/model/report.ts';
+import type { Address } from '../../../common/model/socket.ts';
+import { SETTLE_MS } from '../../../hold/checks/stop-facts.ts';
+import type { PortState } from '../../evidence/port-test.ts';
 
 /**
  * The minimum time between two checks of the election ports. The servers log every connection to

@@ -1,18 +1,18 @@
-import type { queryPeers } from '../collectors/peers.ts';
 import type {
   PeerQueryHistory,
   PeerQueryResults,
   PeerResponse,
   QueryableMember,
-} from '../model/evidence.ts';
-import type { Address } from '../model/socket.ts';
+} from '../../../common/model/evidence.ts';
+import type { Address } from '../../../common/model/socket.ts';
+import type { queryPeers } from '../../evidence/peers/peers.ts';
 import {
   EMPTY_PEER_HISTORY,
   type RequestHistoryByPeer,
   recordPeerReachable,
   recordPeerResponse,
-} from '../quorum/connections/reachability.ts';
-import { updatePeerReportTimestamps } from '../quorum/ensemble/report-timing.ts';
+} from '../../quorum/connections/reachability.ts';
+import { updatePeerReportTimestamps } from '../../quorum/ensemble/report-timing.ts';
 
 const INTERVAL_MS = 1_000;
 /**

@@ -1,5 +1,5 @@
-import type { QueryableMember } from '../model/evidence.ts';
-import { hashText } from '../util/pure/hash.ts';
+import type { QueryableMember } from '../../../common/model/evidence.ts';
+import { hashText } from '../../../common/util/pure/hash.ts';
 
 /**
  * The sidecar polls all of its peers up to this number. Each report lists all members, so the memory
@@ -10,7 +10,7 @@ export const MAX_FULLY_POLLED_PEERS = 128;
 export const SAMPLED_PEERS = 8;
 /**
  * Above this number of peers, the sidecar polls none. Their reports exceed the limits in
- * `collectors/peers.ts`, so the sidecar would download them only to truncate or discard them.
+ * `agent/evidence/peers/peers.ts`, so the sidecar would download them only to truncate or discard them.
  */
 export const MAX_PEERS_FOR_SAMPLING = 256;
 

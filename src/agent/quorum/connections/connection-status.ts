@@ -1,18 +1,18 @@
+import type { Link, PeerConnectionsToProxy, ServerSockets } from '../../../common/model/link.ts';
+import {
+  getConnectionsPerMemberPair,
+  type PortSpec,
+  requiresConnectionInEachDirection,
+} from '../../../common/model/profile.ts';
+import type { PeerReport } from '../../../common/model/report.ts';
+import type { Socket } from '../../../common/model/socket.ts';
+import { groupBy, memoizeByObject } from '../../../common/util/pure/collections.ts';
 import {
   detectTcpStall,
   estimateAckWaitMs,
   hasReceivedDataRecently,
   MAX_RECENT_DATA_AGE_MS,
-} from '../../links/stall.ts';
-import type { Link, PeerConnectionsToProxy, ServerSockets } from '../../model/link.ts';
-import {
-  getConnectionsPerMemberPair,
-  type PortSpec,
-  requiresConnectionInEachDirection,
-} from '../../model/profile.ts';
-import type { PeerReport } from '../../model/report.ts';
-import type { Socket } from '../../model/socket.ts';
-import { groupBy, memoizeByObject } from '../../util/pure/collections.ts';
+} from '../../connections/stall.ts';
 import { isOneShotScan } from '../conditions.ts';
 import type { PeerConnectionHistory, QuorumEvaluationInput } from '../input.ts';
 import {

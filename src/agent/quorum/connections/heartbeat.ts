@@ -1,6 +1,6 @@
-import type { Link } from '../../model/link.ts';
-import { getQuorumPort, type Heartbeat } from '../../model/profile.ts';
-import type { Address, Socket } from '../../model/socket.ts';
+import type { Link } from '../../../common/model/link.ts';
+import { getQuorumPort, type Heartbeat } from '../../../common/model/profile.ts';
+import type { Address, Socket } from '../../../common/model/socket.ts';
 import type { QuorumEvaluationInput } from '../input.ts';
 import { findMemberByAddress } from '../members/resolve-members.ts';
 import {
@@ -48,7 +48,7 @@ interface ReceiveAge {
  *
  * This threshold and the following ones are fixed multiples of the heartbeat interval. An adaptive
  * φ-accrual detector (Hayashibara et al., 2004) is not used because it reports a false failure when
- * a cluster becomes idle after ten minutes of load. See `test/quorum/connections/accrual.test.ts`.
+ * a cluster becomes idle after ten minutes of load. See `test/agent/quorum/connections/accrual.test.ts`.
  */
 const MIN_REGULAR_HEARTBEATS = 5;
 export const HEARTBEAT_INTERVALS_UNTIL_LATE = 1.5;

@@ -1,14 +1,15 @@
 /** Decides who is at an address. This file has all special cases of that question. */
-import { hasReceivedDataRecently } from '../../links/stall.ts';
-import type { ConnectionDirection, Link, ServerSockets } from '../../model/link.ts';
+
+import type { ConnectionDirection, Link, ServerSockets } from '../../../common/model/link.ts';
 import {
   getQuorumPort,
   type PortSpec,
   type Profile,
   requiresConnectionInEachDirection,
-} from '../../model/profile.ts';
-import { type Address, isIPv6, isLoopback } from '../../model/socket.ts';
-import { groupBy, memoizeByObject } from '../../util/pure/collections.ts';
+} from '../../../common/model/profile.ts';
+import { type Address, isIPv6, isLoopback } from '../../../common/model/socket.ts';
+import { groupBy, memoizeByObject } from '../../../common/util/pure/collections.ts';
+import { hasReceivedDataRecently } from '../../connections/stall.ts';
 import type { QuorumEvaluationInput } from '../input.ts';
 import {
   findMemberByAddress,

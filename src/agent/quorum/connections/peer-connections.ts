@@ -1,7 +1,7 @@
-import { detectTcpStall } from '../../links/stall.ts';
-import type { Link, ServerSockets } from '../../model/link.ts';
-import { type Address, formatFourTuple, type Socket } from '../../model/socket.ts';
-import { groupBy, memoizeByObject } from '../../util/pure/collections.ts';
+import type { Link, ServerSockets } from '../../../common/model/link.ts';
+import { type Address, formatFourTuple, type Socket } from '../../../common/model/socket.ts';
+import { groupBy, memoizeByObject } from '../../../common/util/pure/collections.ts';
+import { detectTcpStall } from '../../connections/stall.ts';
 import {
   type ConditionAge,
   type ConditionAges,

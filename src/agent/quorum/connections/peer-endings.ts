@@ -2,9 +2,9 @@
  * Remembers how the last connection with each peer ended, because the socket that showed it is soon gone. The result
  * explains an outage, and never decides one. It lasts until the peer is back or newer evidence contradicts it.
  */
-import type { Link } from '../../model/link.ts';
-import type { PortSpec } from '../../model/profile.ts';
-import type { Address, SocketTable } from '../../model/socket.ts';
+import type { Link } from '../../../common/model/link.ts';
+import type { PortSpec } from '../../../common/model/profile.ts';
+import type { Address, SocketTable } from '../../../common/model/socket.ts';
 import { findMemberByAddress } from '../members/resolve-members.ts';
 import { getHeartbeatSettings, type PeerHeartbeatOutage } from './heartbeat.ts';
 import {

@@ -1,7 +1,7 @@
 /** Builds the table of peers, from which the votes, the missing peers, the findings and the report are read. */
-import type { Link } from '../../model/link.ts';
-import { getQuorumPort } from '../../model/profile.ts';
-import { groupBy } from '../../util/pure/collections.ts';
+import type { Link } from '../../../common/model/link.ts';
+import { getQuorumPort } from '../../../common/model/profile.ts';
+import { groupBy } from '../../../common/util/pure/collections.ts';
 import type { QuorumEvaluationInput } from '../input.ts';
 import {
   getPeerStatusFromConnections,

@@ -1,7 +1,7 @@
 /** Tells the clients that arrive through a mesh proxy from the members, whose sockets on the proxy look the same. */
 
-import type { ServerSockets } from '../../model/link.ts';
-import type { Address } from '../../model/socket.ts';
+import type { ServerSockets } from '../../../common/model/link.ts';
+import type { Address } from '../../../common/model/socket.ts';
 import type { QuorumEvaluationInput } from '../input.ts';
 import {
   type AddressHistory,

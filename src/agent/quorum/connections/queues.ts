@@ -1,8 +1,8 @@
-import type { Link, ServerSockets } from '../../model/link.ts';
-import type { Profile } from '../../model/profile.ts';
-import { getQuorumPort } from '../../model/profile.ts';
-import { formatFourTuple, type Socket } from '../../model/socket.ts';
-import { memoizeByObject } from '../../util/pure/collections.ts';
+import type { Link, ServerSockets } from '../../../common/model/link.ts';
+import type { Profile } from '../../../common/model/profile.ts';
+import { getQuorumPort } from '../../../common/model/profile.ts';
+import { formatFourTuple, type Socket } from '../../../common/model/socket.ts';
+import { memoizeByObject } from '../../../common/util/pure/collections.ts';
 import { isOneShotScan } from '../conditions.ts';
 import type { QueueState, SocketQueueStates } from '../input.ts';
 

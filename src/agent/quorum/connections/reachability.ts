@@ -1,7 +1,7 @@
-import { detectTcpStall, hasReceivedDataRecently } from '../../links/stall.ts';
-import type { PeerQueryHistory, PeerResponse } from '../../model/evidence.ts';
-import type { Address, Socket } from '../../model/socket.ts';
-import type { PeerReachabilityState } from '../../model/vocabulary.ts';
+import type { PeerQueryHistory, PeerResponse } from '../../../common/model/evidence.ts';
+import type { Address, Socket } from '../../../common/model/socket.ts';
+import type { PeerReachabilityState } from '../../../common/model/vocabulary.ts';
+import { detectTcpStall, hasReceivedDataRecently } from '../../connections/stall.ts';
 import type { QuorumEvaluationInput } from '../input.ts';
 import { groupSocketsByPeer } from './peer-connections.ts';
 

@@ -1,4 +1,4 @@
-import type { Link } from '../../model/link.ts';
+import type { Link } from '../../../common/model/link.ts';
 import type { QuorumEvaluationInput } from '../input.ts';
 import { getHeartbeatSettings } from './heartbeat.ts';
 import { getConnectionsByPortName } from './peer-connections.ts';

@@ -1,4 +1,4 @@
-import { type Address, formatFourTuple, type Socket } from '../../model/socket.ts';
+import { type Address, formatFourTuple, type Socket } from '../../../common/model/socket.ts';
 import type { QuorumEvaluationInput } from '../input.ts';
 import { findMemberByAddress, type Member } from '../members/resolve-members.ts';
 import { getSocketAge, groupSocketsByPeer } from './peer-connections.ts';

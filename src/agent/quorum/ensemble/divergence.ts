@@ -1,9 +1,9 @@
 /** Compares the members' data by the number of entries, and by the servers' own digest checks. */
 
-import type { DataReading } from '../../model/data-readings.ts';
-import type { EnsembleView } from '../../model/ensemble.ts';
-import type { DigestGap } from '../../model/vocabulary.ts';
-import { groupBy } from '../../util/pure/collections.ts';
+import type { DataReading } from '../../../common/model/data-readings.ts';
+import type { EnsembleView } from '../../../common/model/ensemble.ts';
+import type { DigestGap } from '../../../common/model/vocabulary.ts';
+import { groupBy } from '../../../common/util/pure/collections.ts';
 
 /** How many more entries a member holds than a reference member did at the same position. */
 export interface DataOffset {

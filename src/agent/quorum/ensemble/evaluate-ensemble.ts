@@ -1,10 +1,13 @@
-import type { EnsembleView } from '../../model/ensemble.ts';
-import type { MemberReport } from '../../model/evidence.ts';
-import { createMemberReport, type SharedQuorumFields } from '../../model/member-report.ts';
-import { getElectionPort } from '../../model/profile.ts';
-import { isReadable } from '../../model/server-status.ts';
-import { isLeaderOrLearner, type VoteEvidence } from '../../model/vocabulary.ts';
-import { listVoterWeights } from '../../model/vote-weights.ts';
+import type { EnsembleView } from '../../../common/model/ensemble.ts';
+import type { MemberReport } from '../../../common/model/evidence.ts';
+import {
+  createMemberReport,
+  type SharedQuorumFields,
+} from '../../../common/model/member-report.ts';
+import { getElectionPort } from '../../../common/model/profile.ts';
+import { isReadable } from '../../../common/model/server-status.ts';
+import { isLeaderOrLearner, type VoteEvidence } from '../../../common/model/vocabulary.ts';
+import { listVoterWeights } from '../../../common/model/vote-weights.ts';
 import { getConditionAge, type TrackedConditionKey } from '../conditions.ts';
 import type { QuorumEvaluationInput } from '../input.ts';
 import { areVotersAssumed } from '../local/assumed-voters.ts';

@@ -1,6 +1,6 @@
-import type { EnsembleMember, EnsembleView } from '../../model/ensemble.ts';
-import type { MemberReport } from '../../model/evidence.ts';
-import type { QuorumRule } from '../../model/profile.ts';
+import type { EnsembleMember, EnsembleView } from '../../../common/model/ensemble.ts';
+import type { MemberReport } from '../../../common/model/evidence.ts';
+import type { QuorumRule } from '../../../common/model/profile.ts';
 
 type RoleReport = Pick<MemberReport, 'role' | 'inQuorum'> | null | undefined;
 

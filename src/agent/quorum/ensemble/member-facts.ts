@@ -8,12 +8,12 @@ import type {
   EnsembleView,
   MemberPairConnection,
   ReportedConnectionState,
-} from '../../model/ensemble.ts';
-import type { MemberReport } from '../../model/evidence.ts';
-import { holdsShards, type QuorumRule } from '../../model/profile.ts';
-import type { VoterState } from '../../model/vocabulary.ts';
-import { groupVoterWeights, type VoteWeights } from '../../model/vote-weights.ts';
-import { groupBy } from '../../util/pure/collections.ts';
+} from '../../../common/model/ensemble.ts';
+import type { MemberReport } from '../../../common/model/evidence.ts';
+import { holdsShards, type QuorumRule } from '../../../common/model/profile.ts';
+import type { VoterState } from '../../../common/model/vocabulary.ts';
+import { groupVoterWeights, type VoteWeights } from '../../../common/model/vote-weights.ts';
+import { groupBy } from '../../../common/util/pure/collections.ts';
 import { findLeaders } from './leaders.ts';
 import type { VoterList } from './voter-list.ts';
 

@@ -1,8 +1,8 @@
-import type { EnsembleTopology, MemberReachability } from '../../model/ensemble.ts';
-import type { NameShortener } from '../../model/member-names.ts';
-import type { PeerReachabilityState } from '../../model/vocabulary.ts';
-import { memoizeByObject } from '../../util/pure/collections.ts';
-import { formatNameList } from '../../util/pure/lists.ts';
+import type { EnsembleTopology, MemberReachability } from '../../../common/model/ensemble.ts';
+import type { NameShortener } from '../../../common/model/member-names.ts';
+import type { PeerReachabilityState } from '../../../common/model/vocabulary.ts';
+import { memoizeByObject } from '../../../common/util/pure/collections.ts';
+import { formatNameList } from '../../../common/util/pure/lists.ts';
 import {
   type ConditionTracker,
   hasConditionLasted,

@@ -5,11 +5,11 @@ import {
   getCombinedLinkStatus,
   type MemberPairConnection,
   type SidecarRequestResult,
-} from '../../model/ensemble.ts';
-import { compareNames, createNameShortener } from '../../model/member-names.ts';
-import { needsMajority, type QuorumRule } from '../../model/profile.ts';
-import { groupBy } from '../../util/pure/collections.ts';
-import { formatNameList } from '../../util/pure/lists.ts';
+} from '../../../common/model/ensemble.ts';
+import { compareNames, createNameShortener } from '../../../common/model/member-names.ts';
+import { needsMajority, type QuorumRule } from '../../../common/model/profile.ts';
+import { groupBy } from '../../../common/util/pure/collections.ts';
+import { formatNameList } from '../../../common/util/pure/lists.ts';
 import type { MemberFacts } from './member-facts.ts';
 import { describePartition, type PartialPartition } from './partition.ts';
 import { type ClusterQuorumState, isRequiredConnectionFailing } from './quorum-model.ts';

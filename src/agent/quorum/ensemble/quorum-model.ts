@@ -3,8 +3,8 @@ import {
   type EnsembleView,
   getCombinedLinkStatus,
   type MemberPairConnection,
-} from '../../model/ensemble.ts';
-import { needsMajority, type QuorumRule } from '../../model/profile.ts';
+} from '../../../common/model/ensemble.ts';
+import { needsMajority, type QuorumRule } from '../../../common/model/profile.ts';
 import {
   describeMembers,
   isMemberReportingQuorum,

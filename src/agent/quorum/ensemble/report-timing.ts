@@ -1,5 +1,5 @@
-import type { EnsembleMember } from '../../model/ensemble.ts';
-import type { PeerReportTiming, PeerResponse } from '../../model/evidence.ts';
+import type { EnsembleMember } from '../../../common/model/ensemble.ts';
+import type { PeerReportTiming, PeerResponse } from '../../../common/model/evidence.ts';
 
 const NEVER = Number.NEGATIVE_INFINITY;
 

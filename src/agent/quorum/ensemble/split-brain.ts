@@ -1,4 +1,4 @@
-import { groupBy } from '../../util/pure/collections.ts';
+import { groupBy } from '../../../common/util/pure/collections.ts';
 import { computeMajorityThreshold } from '../members/resolve-members.ts';
 import type { VoterList } from './voter-list.ts';
 

@@ -1,5 +1,5 @@
-import type { EnsembleReport, EnsembleView } from '../../model/ensemble.ts';
-import { needsMajority, type QuorumRule } from '../../model/profile.ts';
+import type { EnsembleReport, EnsembleView } from '../../../common/model/ensemble.ts';
+import { needsMajority, type QuorumRule } from '../../../common/model/profile.ts';
 import {
   getConditionAge,
   SINGLE_SCAN_CONDITION_TRACKER,

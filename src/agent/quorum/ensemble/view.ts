@@ -6,19 +6,28 @@ import type {
   MemberPairConnection,
   MemberReachability,
   ReportedConnectionState,
-} from '../../model/ensemble.ts';
-import type { MemberReport, PeerInMemberReport, PeerResponse } from '../../model/evidence.ts';
-import { compareNames } from '../../model/member-names.ts';
+} from '../../../common/model/ensemble.ts';
+import type {
+  MemberReport,
+  PeerInMemberReport,
+  PeerResponse,
+} from '../../../common/model/evidence.ts';
+import { compareNames } from '../../../common/model/member-names.ts';
 import {
   createMemberReport,
   listVotersByState,
   selectSharedQuorumFields,
-} from '../../model/member-report.ts';
-import { isAddress } from '../../model/names.ts';
-import { isPeerPort, type PortSpec, type Profile, type QuorumRule } from '../../model/profile.ts';
-import type { PeerReport, Report } from '../../model/report.ts';
-import type { Address } from '../../model/socket.ts';
-import { groupBy } from '../../util/pure/collections.ts';
+} from '../../../common/model/member-report.ts';
+import { isAddress } from '../../../common/model/names.ts';
+import {
+  isPeerPort,
+  type PortSpec,
+  type Profile,
+  type QuorumRule,
+} from '../../../common/model/profile.ts';
+import type { PeerReport, Report } from '../../../common/model/report.ts';
+import type { Address } from '../../../common/model/socket.ts';
+import { groupBy } from '../../../common/util/pure/collections.ts';
 import { createMemberAliasResolver, type MemberAliasResolver } from '../members/name-resolver.ts';
 import { listActingLeaders } from './leaders.ts';
 import { isPeerUnreachable, MAX_MEMBERS_FOR_PAIR_CHECKS } from './partition.ts';

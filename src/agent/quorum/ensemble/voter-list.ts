@@ -1,5 +1,5 @@
-import { countSpareWeightedVoters, type VoteWeights } from '../../model/vote-weights.ts';
-import { findMostFrequent } from '../../util/pure/collections.ts';
+import { countSpareWeightedVoters, type VoteWeights } from '../../../common/model/vote-weights.ts';
+import { findMostFrequent } from '../../../common/util/pure/collections.ts';
 import { computeMajorityThreshold } from '../members/resolve-members.ts';
 
 /** The voters according to one member. Lists that are compared use the same name for the same voter. */

@@ -1,5 +1,5 @@
 /** Recognizes a voter list that is only an assumption, because only the servers know which members vote. */
-import { holdsShards } from '../../model/profile.ts';
+import { holdsShards } from '../../../common/model/profile.ts';
 import type { QuorumEvaluationInput } from '../input.ts';
 import { countObservers } from '../members/resolve-members.ts';
 

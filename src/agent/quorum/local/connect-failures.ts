@@ -1,5 +1,5 @@
-import type { Link } from '../../model/link.ts';
-import type { Address, Endpoint, Socket, SocketTable } from '../../model/socket.ts';
+import type { Link } from '../../../common/model/link.ts';
+import type { Address, Endpoint, Socket, SocketTable } from '../../../common/model/socket.ts';
 import { getConditionAge, hasConditionLasted } from '../conditions.ts';
 import {
   getSocketAge,

@@ -5,9 +5,12 @@
  * Only the side that closes first keeps a TIME_WAIT socket, so a member may see none of its own
  * heartbeats. The coordinator always sees some, because it also connects to itself.
  */
-import type { PortSpec, Profile } from '../../model/profile.ts';
-import type { SocketTable } from '../../model/socket.ts';
-import { COORDINATOR_HEARTBEATS, type CoordinatorHeartbeats } from '../../model/vocabulary.ts';
+import type { PortSpec, Profile } from '../../../common/model/profile.ts';
+import type { SocketTable } from '../../../common/model/socket.ts';
+import {
+  COORDINATOR_HEARTBEATS,
+  type CoordinatorHeartbeats,
+} from '../../../common/model/vocabulary.ts';
 import { hasConditionLasted, isOneShotScan, type TrackedConditionKey } from '../conditions.ts';
 import type { QuorumEvaluationInput } from '../input.ts';
 

@@ -4,7 +4,7 @@ import {
   getPortSpec,
   type PortSpec,
   requiresConnectionInEachDirection,
-} from '../../model/profile.ts';
+} from '../../../common/model/profile.ts';
 import {
   countTranslatedVoters,
   includesProxyInboundSockets,

@@ -1,9 +1,9 @@
-import { hasReceivedDataRecently } from '../../links/stall.ts';
-import type { ServerSockets } from '../../model/link.ts';
-import type { Observation } from '../../model/observation.ts';
-import { needsMajority } from '../../model/profile.ts';
-import type { Address } from '../../model/socket.ts';
-import type { ServerFault } from '../../model/vocabulary.ts';
+import type { ServerSockets } from '../../../common/model/link.ts';
+import type { Observation } from '../../../common/model/observation.ts';
+import { needsMajority } from '../../../common/model/profile.ts';
+import type { Address } from '../../../common/model/socket.ts';
+import type { ServerFault } from '../../../common/model/vocabulary.ts';
+import { hasReceivedDataRecently } from '../../connections/stall.ts';
 import {
   type ConditionTracker,
   hasConditionLasted,

@@ -1,11 +1,14 @@
-import type { Link, ServerSockets } from '../../model/link.ts';
+import type { Link, ServerSockets } from '../../../common/model/link.ts';
 import {
   getElectionPort,
   getQuorumPort,
   needsMajority,
   type PortSpec,
-} from '../../model/profile.ts';
-import { includesAllConnectionsOnPort, includesAllListenersOnPort } from '../../model/socket.ts';
+} from '../../../common/model/profile.ts';
+import {
+  includesAllConnectionsOnPort,
+  includesAllListenersOnPort,
+} from '../../../common/model/socket.ts';
 import type { QuorumEvaluationInput } from '../input.ts';
 import { listRequiredPorts } from '../members/resolve-members.ts';
 

@@ -1,9 +1,9 @@
-import { hasReceivedDataRecently, MAX_RECENT_DATA_AGE_MS } from '../../links/stall.ts';
-import type { PeerQueryHistory } from '../../model/evidence.ts';
-import type { Link } from '../../model/link.ts';
-import { getQuorumPort, needsMajority, type QuorumRule } from '../../model/profile.ts';
-import type { QuorumVerifier } from '../../model/settings.ts';
-import { hasWeightedQuorum, listWeightedVoters } from '../../model/vote-weights.ts';
+import type { PeerQueryHistory } from '../../../common/model/evidence.ts';
+import type { Link } from '../../../common/model/link.ts';
+import { getQuorumPort, needsMajority, type QuorumRule } from '../../../common/model/profile.ts';
+import type { QuorumVerifier } from '../../../common/model/settings.ts';
+import { hasWeightedQuorum, listWeightedVoters } from '../../../common/model/vote-weights.ts';
+import { hasReceivedDataRecently, MAX_RECENT_DATA_AGE_MS } from '../../connections/stall.ts';
 import { getHeartbeatSettings, HEARTBEAT_INTERVALS_UNTIL_LATE } from '../connections/heartbeat.ts';
 import { findPeer, type QuorumRuleInput } from '../connections/peer-table.ts';
 import { MIN_TIMEOUTS, type RequestHistoryByPeer } from '../connections/reachability.ts';

@@ -2,10 +2,10 @@
  * In some systems only the leader knows which voters are still catching up. Its sidecar gives those
  * peers the status `syncing`, and their own sidecars read that status from the leader's report.
  */
-import { getFirstDnsLabel } from '../../model/member-names.ts';
-import { doFollowersFetch } from '../../model/profile.ts';
-import type { PeerReport } from '../../model/report.ts';
-import type { Address } from '../../model/socket.ts';
+import { getFirstDnsLabel } from '../../../common/model/member-names.ts';
+import { doFollowersFetch } from '../../../common/model/profile.ts';
+import type { PeerReport } from '../../../common/model/report.ts';
+import type { Address } from '../../../common/model/socket.ts';
 import type { QuorumEvaluationInput } from '../input.ts';
 
 /** Returns the addresses of hosts that the local server's status names. */

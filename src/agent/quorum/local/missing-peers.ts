@@ -1,5 +1,5 @@
 /** Reads from the table of peers which members are connected, and how many voters are missing. */
-import type { Link } from '../../model/link.ts';
+import type { Link } from '../../../common/model/link.ts';
 import {
   getElectionPort,
   getQuorumPort,
@@ -7,8 +7,8 @@ import {
   type PortSpec,
   type Profile,
   requiresConnectionInEachDirection,
-} from '../../model/profile.ts';
-import type { PeerReport } from '../../model/report.ts';
+} from '../../../common/model/profile.ts';
+import type { PeerReport } from '../../../common/model/report.ts';
 import { getPeerStatusFromConnections, type PeerStatus } from '../connections/connection-status.ts';
 import { includesProxyInboundSockets } from '../connections/identify-peers.ts';
 import {

@@ -2,8 +2,8 @@
  * Tracks the addresses that the local server uses although no member has them. The time runs for each
  * address and not for each socket, because servers give up an attempt after seconds and dial again.
  */
-import { isAddress } from '../../model/names.ts';
-import type { Address } from '../../model/socket.ts';
+import { isAddress } from '../../../common/model/names.ts';
+import type { Address } from '../../../common/model/socket.ts';
 import { isOneShotScan } from '../conditions.ts';
 import { getSocketAge, isConnectionSeenInTwoScans } from '../connections/peer-connections.ts';
 import type { QuorumRuleInput } from '../connections/peer-table.ts';

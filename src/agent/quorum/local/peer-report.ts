@@ -1,5 +1,5 @@
-import type { MemberReport } from '../../model/evidence.ts';
-import type { Observation } from '../../model/observation.ts';
+import type { MemberReport } from '../../../common/model/evidence.ts';
+import type { Observation } from '../../../common/model/observation.ts';
 
 /**
  * Returns the latest report from the quorum-probe sidecar of the named peer. Returns `null` if that

@@ -1,6 +1,6 @@
-import { isPeerPort, type PortSpec } from '../../model/profile.ts';
-import { includesAllListenersOnPort } from '../../model/socket.ts';
-import type { ServerFault } from '../../model/vocabulary.ts';
+import { isPeerPort, type PortSpec } from '../../../common/model/profile.ts';
+import { includesAllListenersOnPort } from '../../../common/model/socket.ts';
+import type { ServerFault } from '../../../common/model/vocabulary.ts';
 import type { QuorumRuleInput } from '../connections/peer-table.ts';
 import { getReceiveQueueKey, isQueueStuck, MIN_BACKLOG_BYTES } from '../connections/queues.ts';
 import type { QuorumEvaluationInput } from '../input.ts';

@@ -1,6 +1,6 @@
 /** The rule for two writers, which the sidecar and `diagnose` share. */
-import type { MemberReport } from '../../model/evidence.ts';
-import type { ServerStatus } from '../../model/server-status.ts';
+import type { MemberReport } from '../../../common/model/evidence.ts';
+import type { ServerStatus } from '../../../common/model/server-status.ts';
 
 /** Says whose writes a server accepts: those of the whole ensemble, of a named group, or both. */
 export type WriterClaim = Pick<MemberReport, 'primary' | 'primaryOf'>;

@@ -1,5 +1,5 @@
 /** Counts the exits of the local server, because each new start would otherwise look like the first. */
-import type { Readiness } from '../../model/readiness.ts';
+import type { Readiness } from '../../../common/model/readiness.ts';
 import type { QuorumRuleInput } from '../connections/peer-table.ts';
 import type { QuorumStatus } from './quorum-status.ts';
 

@@ -1,7 +1,11 @@
-import type { Observation } from '../../model/observation.ts';
-import { isReadable, MIN_TIMEOUTS, type TrackedServerStatus } from '../../model/server-status.ts';
-import type { Address } from '../../model/socket.ts';
-import type { ServerFault } from '../../model/vocabulary.ts';
+import type { Observation } from '../../../common/model/observation.ts';
+import {
+  isReadable,
+  MIN_TIMEOUTS,
+  type TrackedServerStatus,
+} from '../../../common/model/server-status.ts';
+import type { Address } from '../../../common/model/socket.ts';
+import type { ServerFault } from '../../../common/model/vocabulary.ts';
 import { getConditionAge } from '../conditions.ts';
 import { getAcceptQueueKey, isQueueStuck } from '../connections/queues.ts';
 import type { QuorumEvaluationInput } from '../input.ts';

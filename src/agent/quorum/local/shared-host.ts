@@ -1,6 +1,6 @@
 /** Recognizes a host on which several members run, as in most tutorials. Its socket table mixes their connections. */
-import type { Observation } from '../../model/observation.ts';
-import { getQuorumPort, listPeerPorts } from '../../model/profile.ts';
+import type { Observation } from '../../../common/model/observation.ts';
+import { getQuorumPort, listPeerPorts } from '../../../common/model/profile.ts';
 import {
   type Address,
   formatFourTuple,
@@ -9,7 +9,7 @@ import {
   isLoopback,
   type Socket,
   type SocketTable,
-} from '../../model/socket.ts';
+} from '../../../common/model/socket.ts';
 import { isOneShotScan } from '../conditions.ts';
 import type { QuorumEvaluationInput } from '../input.ts';
 import { findMemberByAddress, type Member } from '../members/resolve-members.ts';

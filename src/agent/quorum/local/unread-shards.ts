@@ -1,6 +1,6 @@
 /** Recognizes a sharded cluster that may be down, although the member reaches a majority. */
-import { holdsShards } from '../../model/profile.ts';
-import { isReadable } from '../../model/server-status.ts';
+import { holdsShards } from '../../../common/model/profile.ts';
+import { isReadable } from '../../../common/model/server-status.ts';
 import { countConnectedPeers, type QuorumRuleInput } from '../connections/peer-table.ts';
 import { countObservers } from '../members/resolve-members.ts';
 import type { QuorumStatus } from './quorum-status.ts';

@@ -2,8 +2,8 @@
  * Judges a voter that watches the primaries of a data server by whether it would help to fail them over.
  * Such a voter can reach all of its peers although it watches a server that has long ceased to be the primary.
  */
-import type { Observation } from '../../model/observation.ts';
-import type { WatchedPrimary } from '../../model/server-status.ts';
+import type { Observation } from '../../../common/model/observation.ts';
+import type { WatchedPrimary } from '../../../common/model/server-status.ts';
 import { hasConditionLasted, isOneShotScan, type TrackedConditionKey } from '../conditions.ts';
 import type { QuorumEvaluationInput } from '../input.ts';
 

@@ -1,8 +1,8 @@
 /** Decides whether the local server is the one that takes the clients' writes. */
-import type { MemberReport } from '../../model/evidence.ts';
-import type { SharedQuorumFields } from '../../model/member-report.ts';
-import { holdsShards, listOptionalDataPorts } from '../../model/profile.ts';
-import { isStoppedByLostShard, type ServerStatus } from '../../model/server-status.ts';
+import type { MemberReport } from '../../../common/model/evidence.ts';
+import type { SharedQuorumFields } from '../../../common/model/member-report.ts';
+import { holdsShards, listOptionalDataPorts } from '../../../common/model/profile.ts';
+import { isStoppedByLostShard, type ServerStatus } from '../../../common/model/server-status.ts';
 import type { QuorumEvaluationInput } from '../input.ts';
 import type { QuorumStatus } from './quorum-status.ts';
 import { areRivalWriters, readWriterClaim } from './rival-writers.ts';

@@ -1,7 +1,7 @@
-import type { Observation } from '../../model/observation.ts';
-import { getQuorumPort, holdsShards } from '../../model/profile.ts';
-import type { Ensemble, EvaluationSettings } from '../../model/settings.ts';
-import { isLoopback, type SocketTable } from '../../model/socket.ts';
+import type { Observation } from '../../../common/model/observation.ts';
+import { getQuorumPort, holdsShards } from '../../../common/model/profile.ts';
+import type { Ensemble, EvaluationSettings } from '../../../common/model/settings.ts';
+import { isLoopback, type SocketTable } from '../../../common/model/socket.ts';
 import { listMemberAddresses } from './resolve-members.ts';
 
 /**

@@ -1,9 +1,10 @@
 /** Decides which addresses a scan must not take for clients. */
-import { MESH_INBOUND_REDIRECT_PORTS } from '../../links/mesh.ts';
-import type { Observation } from '../../model/observation.ts';
-import { isPeerPort, type Profile } from '../../model/profile.ts';
-import type { EvaluationSettings } from '../../model/settings.ts';
-import type { ClientFilter, SocketTable } from '../../model/socket.ts';
+
+import type { Observation } from '../../../common/model/observation.ts';
+import { isPeerPort, type Profile } from '../../../common/model/profile.ts';
+import type { EvaluationSettings } from '../../../common/model/settings.ts';
+import type { ClientFilter, SocketTable } from '../../../common/model/socket.ts';
+import { MESH_INBOUND_REDIRECT_PORTS } from '../../connections/mesh.ts';
 import { countObservers, countVoters, listMemberAddresses } from './resolve-members.ts';
 import { preferServerReportedMembers } from './server-voters.ts';
 

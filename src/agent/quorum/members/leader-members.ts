@@ -3,10 +3,10 @@
  * shares that list, and every sidecar keeps the latest one until a leader reports another.
  */
 
-import type { MemberReport, QueryResults } from '../../model/evidence.ts';
-import type { SharedQuorumFields } from '../../model/member-report.ts';
-import type { ServerMember, ServerStatus } from '../../model/server-status.ts';
-import { memoizeByObject } from '../../util/pure/collections.ts';
+import type { MemberReport, QueryResults } from '../../../common/model/evidence.ts';
+import type { SharedQuorumFields } from '../../../common/model/member-report.ts';
+import type { ServerMember, ServerStatus } from '../../../common/model/server-status.ts';
+import { memoizeByObject } from '../../../common/util/pure/collections.ts';
 
 type SharedMembers = NonNullable<MemberReport['serverMembers']>;
 

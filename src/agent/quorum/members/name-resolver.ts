@@ -1,6 +1,6 @@
-import type { MemberReport } from '../../model/evidence.ts';
-import { getFirstDnsLabel } from '../../model/member-names.ts';
-import { groupBy } from '../../util/pure/collections.ts';
+import type { MemberReport } from '../../../common/model/evidence.ts';
+import { getFirstDnsLabel } from '../../../common/model/member-names.ts';
+import { groupBy } from '../../../common/util/pure/collections.ts';
 
 /** Translates a name or address from any member's report to the name that the local member uses. */
 export type MemberAliasResolver = (nameOrAddress: string) => string;

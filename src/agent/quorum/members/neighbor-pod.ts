@@ -2,9 +2,9 @@
  * A server that knows no other member is a whole ensemble only if it is the only pod of its StatefulSet. Without a
  * configured size, only DNS shows whether there are other pods. It cannot give the size, because it omits missing pods.
  */
-import { getNeighborPodName } from '../../model/names.ts';
-import type { Observation } from '../../model/observation.ts';
-import type { EvaluationSettings } from '../../model/settings.ts';
+import { getNeighborPodName } from '../../../common/model/names.ts';
+import type { Observation } from '../../../common/model/observation.ts';
+import type { EvaluationSettings } from '../../../common/model/settings.ts';
 import { isServerListedAlone } from './server-voters.ts';
 
 type Settings = Pick<EvaluationSettings, 'ensemble' | 'identity' | 'profile'>;

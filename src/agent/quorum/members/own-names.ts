@@ -7,10 +7,10 @@ import {
   formatPodFqdn,
   formatServiceName,
   type PodIdentity,
-} from '../../model/names.ts';
-import type { Observation } from '../../model/observation.ts';
-import type { Report } from '../../model/report.ts';
-import type { EvaluationSettings } from '../../model/settings.ts';
+} from '../../../common/model/names.ts';
+import type { Observation } from '../../../common/model/observation.ts';
+import type { Report } from '../../../common/model/report.ts';
+import type { EvaluationSettings } from '../../../common/model/settings.ts';
 import type { Member } from './resolve-members.ts';
 
 /** Lists the names to look up after this report. */

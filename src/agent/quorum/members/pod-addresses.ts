@@ -1,6 +1,6 @@
-import type { Observation } from '../../model/observation.ts';
-import { listPeerPorts, type Profile } from '../../model/profile.ts';
-import type { EvaluationSettings } from '../../model/settings.ts';
+import type { Observation } from '../../../common/model/observation.ts';
+import { listPeerPorts, type Profile } from '../../../common/model/profile.ts';
+import type { EvaluationSettings } from '../../../common/model/settings.ts';
 import {
   type Address,
   formatFourTuple,
@@ -9,8 +9,8 @@ import {
   isWildcard,
   type Socket,
   type SocketTable,
-} from '../../model/socket.ts';
-import { groupBy } from '../../util/pure/collections.ts';
+} from '../../../common/model/socket.ts';
+import { groupBy } from '../../../common/util/pure/collections.ts';
 import { type Member, resolveMembers } from './resolve-members.ts';
 
 // Kubernetes lists only the addresses of a pod's default network in `status.podIPs`, from which the

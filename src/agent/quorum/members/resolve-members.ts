@@ -1,14 +1,14 @@
-import { stripDomain } from '../../model/member-names.ts';
-import type { DnsAnswer, DnsAnswers } from '../../model/names.ts';
-import { needsMajority, type PortSpec, type Profile } from '../../model/profile.ts';
+import { stripDomain } from '../../../common/model/member-names.ts';
+import type { DnsAnswer, DnsAnswers } from '../../../common/model/names.ts';
+import { needsMajority, type PortSpec, type Profile } from '../../../common/model/profile.ts';
 import type {
   ConfiguredEnsembleMember,
   Ensemble,
   EvaluationSettings,
   QuorumVerifier,
-} from '../../model/settings.ts';
-import type { Address } from '../../model/socket.ts';
-import { memoizeByObject } from '../../util/pure/collections.ts';
+} from '../../../common/model/settings.ts';
+import type { Address } from '../../../common/model/socket.ts';
+import { memoizeByObject } from '../../../common/util/pure/collections.ts';
 
 /** A configured cluster member and its current IP addresses. */
 export interface Member {

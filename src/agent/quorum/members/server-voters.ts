@@ -1,15 +1,15 @@
-import { getFirstDnsLabel } from '../../model/member-names.ts';
-import { type DnsAnswers, isAddress } from '../../model/names.ts';
-import type { Observation } from '../../model/observation.ts';
-import type { ServerMember, ServerStatus } from '../../model/server-status.ts';
+import { getFirstDnsLabel } from '../../../common/model/member-names.ts';
+import { type DnsAnswers, isAddress } from '../../../common/model/names.ts';
+import type { Observation } from '../../../common/model/observation.ts';
+import type { ServerMember, ServerStatus } from '../../../common/model/server-status.ts';
 import type {
   ConfiguredEnsembleMember,
   Ensemble,
   EvaluationSettings,
   HostName,
-} from '../../model/settings.ts';
-import { groupVoterWeights } from '../../model/vote-weights.ts';
-import { groupBy, memoizeLast } from '../../util/pure/collections.ts';
+} from '../../../common/model/settings.ts';
+import { groupVoterWeights } from '../../../common/model/vote-weights.ts';
+import { groupBy, memoizeLast } from '../../../common/util/pure/collections.ts';
 import { findLeaderMembers } from './leader-members.ts';
 import {
   findMemberByAddress,

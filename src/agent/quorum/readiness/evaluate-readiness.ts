@@ -1,7 +1,7 @@
-import { isLocalPodDnsName, type PodIdentity } from '../../model/names.ts';
-import { isPeerPort } from '../../model/profile.ts';
-import { getReadinessOverride, type Readiness } from '../../model/readiness.ts';
-import type { Ensemble } from '../../model/settings.ts';
+import { isLocalPodDnsName, type PodIdentity } from '../../../common/model/names.ts';
+import { isPeerPort } from '../../../common/model/profile.ts';
+import { getReadinessOverride, type Readiness } from '../../../common/model/readiness.ts';
+import type { Ensemble } from '../../../common/model/settings.ts';
 import { getConditionAge } from '../conditions.ts';
 import type { QuorumRuleInput } from '../connections/peer-table.ts';
 import { evaluateReachability } from '../connections/reachability.ts';

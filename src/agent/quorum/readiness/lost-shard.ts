@@ -3,8 +3,8 @@
  * StatefulSet controller would never create that shard's pod. Any other missing pod, such as one that a
  * scale-down removed, is no reason to report a member of the stopped cluster as ready.
  */
-import { holdsShards } from '../../model/profile.ts';
-import { isStoppedByLostShard } from '../../model/server-status.ts';
+import { holdsShards } from '../../../common/model/profile.ts';
+import { isStoppedByLostShard } from '../../../common/model/server-status.ts';
 import type { QuorumRuleInput } from '../connections/peer-table.ts';
 import { getPeerReport } from '../local/peer-report.ts';
 import { getFreshServerStatus } from '../local/server-faults.ts';

@@ -12,9 +12,9 @@
  * Only NXDOMAIN shows that a pod is missing. A timeout or SERVFAIL does not, because a partitioned
  * member gets those results for pods that exist.
  */
-import { compareNames } from '../../model/member-names.ts';
-import type { DnsAnswer } from '../../model/names.ts';
-import type { PodManagementPolicy } from '../../model/settings.ts';
+import { compareNames } from '../../../common/model/member-names.ts';
+import type { DnsAnswer } from '../../../common/model/names.ts';
+import type { PodManagementPolicy } from '../../../common/model/settings.ts';
 
 interface SiblingPod {
   readonly name: string;

@@ -3,7 +3,7 @@
  * this pod's name while the kubelet gets no success from its readiness probe.
  */
 
-import type { Readiness } from '../../model/readiness.ts';
+import type { Readiness } from '../../../common/model/readiness.ts';
 import { hasConditionLasted, type TrackedConditionKey } from '../conditions.ts';
 import { type Flag, flagIf } from '../flags.ts';
 import type { QuorumEvaluationInput } from '../input.ts';

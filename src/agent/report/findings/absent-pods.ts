@@ -1,11 +1,11 @@
 /** Tells a pod that does not exist from a network fault. Packets to its last address are lost in the same way. */
 
-import { needsMajority } from '../../model/profile.ts';
+import { needsMajority } from '../../../common/model/profile.ts';
+import { memoizeByObject } from '../../../common/util/pure/collections.ts';
+import { formatNameList } from '../../../common/util/pure/lists.ts';
 import { isOneShotScan } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import type { Member } from '../../quorum/members/resolve-members.ts';
-import { memoizeByObject } from '../../util/pure/collections.ts';
-import { formatNameList } from '../../util/pure/lists.ts';
 import type { CauseAndRemedy, FindingWithoutSeverity } from './finding.ts';
 
 /**

@@ -1,8 +1,9 @@
-import type { Listener } from '../../model/link.ts';
-import { listStatusPorts } from '../../model/profile.ts';
-import { isReadable, MIN_TIMEOUTS } from '../../model/server-status.ts';
-import type { Socket } from '../../model/socket.ts';
-import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
+import type { Listener } from '../../../common/model/link.ts';
+import { listStatusPorts } from '../../../common/model/profile.ts';
+import { isReadable, MIN_TIMEOUTS } from '../../../common/model/server-status.ts';
+import type { Socket } from '../../../common/model/socket.ts';
+import { formatFindingRemedy } from '../../../common/problems/finding-remedies.ts';
+import { formatNameList, truncateList } from '../../../common/util/pure/lists.ts';
 import { type ConditionTracker, isOneShotScan } from '../../quorum/conditions.ts';
 import { getSocketAge } from '../../quorum/connections/peer-connections.ts';
 import {
@@ -11,7 +12,6 @@ import {
   isQueueStuck,
 } from '../../quorum/connections/queues.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
-import { formatNameList, truncateList } from '../../util/pure/lists.ts';
 import { formatPeer, formatSocketEvidence } from '../format.ts';
 import {
   type FindingWithoutSeverity,

@@ -1,5 +1,5 @@
 /** Detects that the members of a system with an elected coordinator have lost that coordinator. */
-import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
+import { formatFindingRemedy } from '../../../common/problems/finding-remedies.ts';
 import type { TrackedConditionKey } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import {

@@ -1,13 +1,15 @@
-import type { TroubleshootingAdvice } from '../../model/profile.ts';
-import { FINDING_STEPS } from '../../problems/finding-remedies.ts';
-import { referToProcedure } from '../../problems/remedy.ts';
+import type { TroubleshootingAdvice } from '../../../common/model/profile.ts';
+import { FINDING_STEPS } from '../../../common/problems/finding-remedies.ts';
+import { referToProcedure } from '../../../common/problems/remedy.ts';
 import {
   addRequirement,
   createStep,
   fillInSteps,
   type Step,
   VOLUME_REPAIR_HINT,
-} from '../../problems/steps.ts';
+} from '../../../common/problems/steps.ts';
+import { formatDuration } from '../../../common/util/pure/duration.ts';
+import { formatNameList, truncateList } from '../../../common/util/pure/lists.ts';
 import { isOneShotScan } from '../../quorum/conditions.ts';
 import {
   collectDigestResults,
@@ -18,8 +20,6 @@ import {
 import { hasPeerReports } from '../../quorum/ensemble/member-facts.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { getFreshServerStatus } from '../../quorum/local/server-faults.ts';
-import { formatDuration } from '../../util/pure/duration.ts';
-import { formatNameList, truncateList } from '../../util/pure/lists.ts';
 import { getRequiredDurationMs } from './durations.ts';
 import type { FindingWithoutSeverity } from './finding.ts';
 import { describeSteps } from './finding.ts';

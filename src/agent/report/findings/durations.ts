@@ -1,5 +1,5 @@
 /** Applies the durations that the catalogue of findings declares in `forMs`. */
-import { type FindingCode, findFindingDefinition } from '../../problems/findings.ts';
+import { type FindingCode, findFindingDefinition } from '../../../common/problems/findings.ts';
 import {
   type ConditionTracker,
   hasConditionLasted,

@@ -1,8 +1,9 @@
-import type { EnsembleTopology } from '../../model/ensemble.ts';
-import { createNameShortener } from '../../model/member-names.ts';
-import type { Profile, TroubleshootingAdvice } from '../../model/profile.ts';
-import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
-import { MESH_HINT_BY_KIND } from '../../problems/mesh-advice.ts';
+import type { EnsembleTopology } from '../../../common/model/ensemble.ts';
+import { createNameShortener } from '../../../common/model/member-names.ts';
+import type { Profile, TroubleshootingAdvice } from '../../../common/model/profile.ts';
+import { formatFindingRemedy } from '../../../common/problems/finding-remedies.ts';
+import { MESH_HINT_BY_KIND } from '../../../common/problems/mesh-advice.ts';
+import { formatNameList, truncateList } from '../../../common/util/pure/lists.ts';
 import { actsAsLeader, leadsQuorum } from '../../quorum/ensemble/leaders.ts';
 import { isMemberReportingQuorum } from '../../quorum/ensemble/member-facts.ts';
 import { describePartition, type PartialPartition } from '../../quorum/ensemble/partition.ts';
@@ -12,7 +13,6 @@ import {
   type PeerReportFreshness,
 } from '../../quorum/ensemble/report-timing.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
-import { formatNameList, truncateList } from '../../util/pure/lists.ts';
 import { formatSentence } from '../format.ts';
 import { detectDivergedData } from './divergence.ts';
 import type { CauseAndRemedy, FindingWithoutSeverity, ProblemDetector } from './finding.ts';

@@ -1,5 +1,5 @@
 /** Detects what would keep the voters from replacing a primary, while that primary still works. */
-import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
+import { formatFindingRemedy } from '../../../common/problems/finding-remedies.ts';
 import { isOneShotScan } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { getFreshServerStatus } from '../../quorum/local/server-faults.ts';

@@ -1,9 +1,9 @@
-import type { Finding } from '../../model/report.ts';
-import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
-import { type FindingCode, findFindingDefinition } from '../../problems/findings.ts';
-import type { MemberCause } from '../../problems/outage-causes.ts';
-import { describeRemedy } from '../../problems/select-steps.ts';
-import type { Steps } from '../../problems/steps.ts';
+import type { Finding } from '../../../common/model/report.ts';
+import { formatFindingRemedy } from '../../../common/problems/finding-remedies.ts';
+import { type FindingCode, findFindingDefinition } from '../../../common/problems/findings.ts';
+import type { MemberCause } from '../../../common/problems/outage-causes.ts';
+import { describeRemedy } from '../../../common/problems/select-steps.ts';
+import type { Steps } from '../../../common/problems/steps.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 
 /**

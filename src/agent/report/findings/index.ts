@@ -1,9 +1,8 @@
-import { hasFindingTrait } from '../../problems/findings.ts';
+import { hasFindingTrait } from '../../../common/problems/findings.ts';
 import { isOneShotScan, type TrackedConditionKey } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { type Flag, flagIf } from '../../quorum/flags.ts';
 import { attributeSilenceToAbsentPods } from './absent-pods.ts';
-import { detectSlowAmbientElections } from './ambient-elections.ts';
 import { CAPACITY_DETECTORS } from './capacity.ts';
 import { listAwaitedPeerSymptoms } from './coordinator.ts';
 import { detectUncomparedData } from './divergence.ts';
@@ -25,13 +24,15 @@ import {
 } from './links.ts';
 import { attributeToLoneServer } from './lone-server.ts';
 import { listMemberListSymptoms, MEMBER_DETECTORS } from './member-names.ts';
-import { listMeshFaultSymptoms, MESH_DETECTORS } from './mesh.ts';
+import { detectSlowAmbientElections } from './mesh/ambient-elections.ts';
+import { listMeshFaultSymptoms, MESH_DETECTORS } from './mesh/mesh.ts';
 import {
   detectBlockedElectionPorts,
   detectFailedLeaderPath,
   detectFailedMeshPaths,
   detectUnverifiedMeshPath,
-} from './mesh-paths.ts';
+} from './mesh/paths.ts';
+import { detectFailedZtunnel, isAmbientModeExpected, listZtunnelSymptoms } from './mesh/ztunnel.ts';
 import {
   deferRemediesDuringSplitBrain,
   detectLoneWriter,
@@ -52,7 +53,6 @@ import { appendNotServingReason, SERVER_STATUS_DETECTORS } from './server-status
 import { addPastSilences } from './silence.ts';
 import { detectStopRisks, hasHadDataServer } from './stop-risks.ts';
 import { detectUnlistedFollowers } from './unlisted-followers.ts';
-import { detectFailedZtunnel, isAmbientModeExpected, listZtunnelSymptoms } from './ztunnel.ts';
 
 const DETECTORS: readonly ProblemDetector[] = [
   ...QUORUM_DETECTORS,

@@ -1,8 +1,8 @@
-import type { TroubleshootingAdvice } from '../../model/profile.ts';
-import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
+import type { TroubleshootingAdvice } from '../../../common/model/profile.ts';
+import { formatFindingRemedy } from '../../../common/problems/finding-remedies.ts';
+import { formatNameList, truncateList } from '../../../common/util/pure/lists.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import type { NetworkIsolationStatus } from '../../quorum/local/isolation.ts';
-import { formatNameList, truncateList } from '../../util/pure/lists.ts';
 import type { FindingWithoutSeverity } from './finding.ts';
 
 /**

@@ -1,7 +1,8 @@
-import type { Link } from '../../model/link.ts';
-import { getQuorumPort } from '../../model/profile.ts';
-import type { Address, Endpoint } from '../../model/socket.ts';
-import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
+import type { Link } from '../../../common/model/link.ts';
+import { getQuorumPort } from '../../../common/model/profile.ts';
+import type { Address, Endpoint } from '../../../common/model/socket.ts';
+import { formatFindingRemedy } from '../../../common/problems/finding-remedies.ts';
+import { formatNameList, truncateList } from '../../../common/util/pure/lists.ts';
 import { isOneShotScan } from '../../quorum/conditions.ts';
 import {
   isConnectionSeenInTwoScans,
@@ -19,7 +20,6 @@ import {
 import type { ConfiguredPeer } from '../../quorum/local/missing-peers.ts';
 import { getPeerReport } from '../../quorum/local/peer-report.ts';
 import { findMemberByAddress } from '../../quorum/members/resolve-members.ts';
-import { formatNameList, truncateList } from '../../util/pure/lists.ts';
 import {
   formatEndpoint,
   formatPeer,
@@ -28,7 +28,7 @@ import {
 } from '../format.ts';
 import type { CauseAndRemedy, FindingWithoutSeverity, ProblemDetector } from './finding.ts';
 import { hasOutageExceededGracePeriod, hasOutageLasted } from './grace-period.ts';
-import { formatFilteredPorts } from './mesh-remedies.ts';
+import { formatFilteredPorts } from './mesh/remedies.ts';
 import { appearsIsolated, hasElectionMajority, isTargetSuperseded } from './peer-facts.ts';
 
 /** Detects failed attempts to connect to peers. */

@@ -1,10 +1,11 @@
-import { detectTcpStall } from '../../links/stall.ts';
-import { isLinkEstablished } from '../../model/link.ts';
-import { isPeerPort, requiresConnectionInEachDirection } from '../../model/profile.ts';
-import type { KernelTcpCounters } from '../../model/report.ts';
-import type { Address, Socket } from '../../model/socket.ts';
-import { listTestedPorts } from '../../model/test-connection.ts';
-import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
+import { isLinkEstablished } from '../../../common/model/link.ts';
+import { isPeerPort, requiresConnectionInEachDirection } from '../../../common/model/profile.ts';
+import type { KernelTcpCounters } from '../../../common/model/report.ts';
+import type { Address, Socket } from '../../../common/model/socket.ts';
+import { listTestedPorts } from '../../../common/model/test-connection.ts';
+import { formatFindingRemedy } from '../../../common/problems/finding-remedies.ts';
+import { formatNameList, truncateList } from '../../../common/util/pure/lists.ts';
+import { detectTcpStall } from '../../connections/stall.ts';
 import { isOneShotScan, type TrackedConditionKey } from '../../quorum/conditions.ts';
 import type { PeerHeartbeatOutage } from '../../quorum/connections/heartbeat.ts';
 import {
@@ -28,7 +29,6 @@ import {
 } from '../../quorum/local/missing-peers.ts';
 import { getPeerReport } from '../../quorum/local/peer-report.ts';
 import { countObservers, findFormerAddressOwner } from '../../quorum/members/resolve-members.ts';
-import { formatNameList, truncateList } from '../../util/pure/lists.ts';
 import {
   formatPeer,
   formatPeerConnectionEvidence,

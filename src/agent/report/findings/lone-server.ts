@@ -1,6 +1,6 @@
 /** Explains the findings of a server that says that it knows no other member. */
-import { isReadable } from '../../model/server-status.ts';
-import type { FindingCode } from '../../problems/findings.ts';
+import { isReadable } from '../../../common/model/server-status.ts';
+import type { FindingCode } from '../../../common/problems/findings.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { getFreshServerStatus } from '../../quorum/local/server-faults.ts';
 import { countVoters } from '../../quorum/members/resolve-members.ts';

@@ -1,8 +1,9 @@
 /** Detects member names that do not resolve. */
 
-import { formatPodFqdn, isAddress, isDnsOutage } from '../../model/names.ts';
-import { getReadinessOverride } from '../../model/readiness.ts';
-import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
+import { formatPodFqdn, isAddress, isDnsOutage } from '../../../common/model/names.ts';
+import { getReadinessOverride } from '../../../common/model/readiness.ts';
+import { formatFindingRemedy } from '../../../common/problems/finding-remedies.ts';
+import { formatNameList, truncateList } from '../../../common/util/pure/lists.ts';
 import {
   hasConditionLasted,
   isOneShotScan,
@@ -18,7 +19,6 @@ import {
   type Member,
 } from '../../quorum/members/resolve-members.ts';
 import { findLocalMemberMissingFromDns } from '../../quorum/readiness/evaluate-readiness.ts';
-import { formatNameList, truncateList } from '../../util/pure/lists.ts';
 import { formatPortNumbersForRole } from '../format.ts';
 import {
   ABSENT_PODS_EXPLANATION,

@@ -1,12 +1,12 @@
-import { formatPodFqdn, isLocalPodService } from '../../model/names.ts';
-import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
-import { formatPolicyCommand } from '../../problems/policy-command.ts';
+import { formatPodFqdn, isLocalPodService } from '../../../common/model/names.ts';
+import { formatFindingRemedy } from '../../../common/problems/finding-remedies.ts';
+import { formatPolicyCommand } from '../../../common/problems/policy-command.ts';
+import { formatNameList, truncateList } from '../../../common/util/pure/lists.ts';
+import { quoteShellArgument } from '../../../common/util/pure/shell.ts';
 import { hasConditionLasted, type TrackedConditionKey } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { countVotersWithUnknownAddress } from '../../quorum/local/in-quorum.ts';
 import { countVoters } from '../../quorum/members/resolve-members.ts';
-import { formatNameList, truncateList } from '../../util/pure/lists.ts';
-import { quoteShellArgument } from '../../util/pure/shell.ts';
 import { formatSocketEvidence } from '../format.ts';
 import { getRequiredDurationMs } from './durations.ts';
 import type { FindingWithoutSeverity, ProblemDetector } from './finding.ts';

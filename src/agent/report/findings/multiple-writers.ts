@@ -1,13 +1,13 @@
 /** Detects servers that should be one ensemble, but accept writes independently of each other. */
 
-import type { ServerStatus } from '../../model/server-status.ts';
-import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
+import type { ServerStatus } from '../../../common/model/server-status.ts';
+import { formatFindingRemedy } from '../../../common/problems/finding-remedies.ts';
+import { formatNameList } from '../../../common/util/pure/lists.ts';
 import { isOneShotScan, type TrackedConditionKey } from '../../quorum/conditions.ts';
 import { actsAsLeader } from '../../quorum/ensemble/leaders.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { findRivalWriters, readWriterClaim } from '../../quorum/local/rival-writers.ts';
 import { getFreshServerStatus } from '../../quorum/local/server-faults.ts';
-import { formatNameList } from '../../util/pure/lists.ts';
 import { hasSymptomLasted } from './durations.ts';
 import type { FindingWithoutSeverity } from './finding.ts';
 

@@ -1,6 +1,7 @@
-import { detectTcpStall } from '../../links/stall.ts';
-import { formatFourTuple, type Socket } from '../../model/socket.ts';
-import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
+import { formatFourTuple, type Socket } from '../../../common/model/socket.ts';
+import { formatFindingRemedy } from '../../../common/problems/finding-remedies.ts';
+import { formatNameList, truncateList } from '../../../common/util/pure/lists.ts';
+import { detectTcpStall } from '../../connections/stall.ts';
 import {
   getConditionAge,
   isOneShotScan,
@@ -13,7 +14,6 @@ import {
   type RecentTraffic,
 } from '../../quorum/connections/traffic.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
-import { formatNameList, truncateList } from '../../util/pure/lists.ts';
 import { formatPeer, formatSockets } from '../format.ts';
 import type { FindingWithoutSeverity, ProblemDetector } from './finding.ts';
 

@@ -1,5 +1,5 @@
-import type { NodeLoad } from '../../model/report.ts';
-import { hasFindingTrait } from '../../problems/findings.ts';
+import type { NodeLoad } from '../../../common/model/report.ts';
+import { hasFindingTrait } from '../../../common/problems/findings.ts';
 import type { FindingWithoutSeverity } from './finding.ts';
 
 /**

@@ -1,8 +1,9 @@
 /** Looks for the port on which a server listens instead of the configured one. */
-import { isMeshProxyPort } from '../../links/mesh.ts';
-import { formatOwner, isLoopback, type Socket } from '../../model/socket.ts';
+
+import { formatOwner, isLoopback, type Socket } from '../../../common/model/socket.ts';
+import { formatNameList } from '../../../common/util/pure/lists.ts';
+import { isMeshProxyPort } from '../../connections/mesh.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
-import { formatNameList } from '../../util/pure/lists.ts';
 
 /** A host's own services, such as SSH, use the lower ports. */
 const MIN_SERVER_PORT = 1_024;

@@ -1,10 +1,12 @@
-import { isLinkEstablished, type Link } from '../../model/link.ts';
+import { isLinkEstablished, type Link } from '../../../common/model/link.ts';
 import {
   getConnectionsPerMemberPair,
   getElectionPort,
   requiresConnectionInEachDirection,
-} from '../../model/profile.ts';
-import type { Endpoint } from '../../model/socket.ts';
+} from '../../../common/model/profile.ts';
+import type { Endpoint } from '../../../common/model/socket.ts';
+import { groupBy } from '../../../common/util/pure/collections.ts';
+import { formatNameList } from '../../../common/util/pure/lists.ts';
 import { getConditionAge, type TrackedConditionKey } from '../../quorum/conditions.ts';
 import { getConnectionsByPortName } from '../../quorum/connections/peer-connections.ts';
 import { findPeerLostLast } from '../../quorum/connections/peer-silence.ts';
@@ -12,8 +14,6 @@ import type { Evaluation } from '../../quorum/evaluation.ts';
 import type { ConfiguredPeer } from '../../quorum/local/missing-peers.ts';
 import { getPeerReport } from '../../quorum/local/peer-report.ts';
 import { findMemberByAddress } from '../../quorum/members/resolve-members.ts';
-import { groupBy } from '../../util/pure/collections.ts';
-import { formatNameList } from '../../util/pure/lists.ts';
 import { describeAbsentPods, includesPeer, listAbsentPods } from './absent-pods.ts';
 import type { FindingWithoutSeverity } from './finding.ts';
 

@@ -1,10 +1,10 @@
-import type { PeerResponse } from '../../model/evidence.ts';
-import type { MeshKind } from '../../model/link.ts';
-import type { PeerSidecarsState } from '../../model/vocabulary.ts';
-import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
-import { AMBIENT_TUNNEL_ADVICE, MESH_HINT_BY_KIND } from '../../problems/mesh-advice.ts';
+import type { PeerResponse } from '../../../common/model/evidence.ts';
+import type { MeshKind } from '../../../common/model/link.ts';
+import type { PeerSidecarsState } from '../../../common/model/vocabulary.ts';
+import { formatFindingRemedy } from '../../../common/problems/finding-remedies.ts';
+import { AMBIENT_TUNNEL_ADVICE, MESH_HINT_BY_KIND } from '../../../common/problems/mesh-advice.ts';
+import { truncateList } from '../../../common/util/pure/lists.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
-import { truncateList } from '../../util/pure/lists.ts';
 import type { CauseAndRemedy, FindingWithoutSeverity } from './finding.ts';
 
 const CONNECTION_FAILURES: ReadonlySet<PeerResponse['kind']> = new Set([

@@ -1,15 +1,15 @@
 /** Detects faults of the data servers that replicate outside the quorum, which the votes do not show. */
 
-import { createNameShortener } from '../../model/member-names.ts';
-import { holdsShards } from '../../model/profile.ts';
-import { isReadable } from '../../model/server-status.ts';
-import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
-import { OUTAGE_REMEDIES } from '../../problems/outage-reasons.ts';
+import { createNameShortener } from '../../../common/model/member-names.ts';
+import { holdsShards } from '../../../common/model/profile.ts';
+import { isReadable } from '../../../common/model/server-status.ts';
+import { formatFindingRemedy } from '../../../common/problems/finding-remedies.ts';
+import { OUTAGE_REMEDIES } from '../../../common/problems/outage-reasons.ts';
+import { formatNameList } from '../../../common/util/pure/lists.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { getFreshServerStatus } from '../../quorum/local/server-faults.ts';
 import { listLostPrimaries } from '../../quorum/local/watched-primaries.ts';
 import { isOnlyWriter } from '../../quorum/local/writer.ts';
-import { formatNameList } from '../../util/pure/lists.ts';
 import type { FindingWithoutSeverity, ProblemDetector } from './finding.ts';
 
 export const PRIMARY_DETECTORS: readonly ProblemDetector[] = [

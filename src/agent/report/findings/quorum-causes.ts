@@ -1,18 +1,20 @@
-import { MESH_REDIRECT_PORTS } from '../../links/mesh.ts';
 import {
   getElectionPort,
   listPeerPorts,
   requiresConnectionInEachDirection,
-} from '../../model/profile.ts';
+} from '../../../common/model/profile.ts';
 import {
   type Endpoint,
   includesAllListenersOnPort,
   isLoopback,
   isMeshProxySourceAddress,
   type Socket,
-} from '../../model/socket.ts';
-import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
-import { MESH_HINT_BY_KIND, MESH_HINTS } from '../../problems/mesh-advice.ts';
+} from '../../../common/model/socket.ts';
+import { formatFindingRemedy } from '../../../common/problems/finding-remedies.ts';
+import { MESH_HINT_BY_KIND, MESH_HINTS } from '../../../common/problems/mesh-advice.ts';
+import { formatDuration } from '../../../common/util/pure/duration.ts';
+import { formatNameList } from '../../../common/util/pure/lists.ts';
+import { MESH_REDIRECT_PORTS } from '../../connections/mesh.ts';
 import { isOneShotScan } from '../../quorum/conditions.ts';
 import {
   isConnectionSeenInTwoScans,
@@ -21,8 +23,6 @@ import {
 import { findPeerLostLast } from '../../quorum/connections/peer-silence.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { getPeerReport } from '../../quorum/local/peer-report.ts';
-import { formatDuration } from '../../util/pure/duration.ts';
-import { formatNameList } from '../../util/pure/lists.ts';
 import { formatEndpoint, formatPeer, formatPeerPorts } from '../format.ts';
 import {
   explainByAbsentPods,
@@ -49,7 +49,7 @@ import {
 } from './join.ts';
 import { explainLoneServer } from './lone-server.ts';
 import { explainDnsOutage, explainHiddenNames, explainOnlyPod } from './member-dns.ts';
-import { adviseExcludingPorts, formatFilteredPorts } from './mesh-remedies.ts';
+import { adviseExcludingPorts, formatFilteredPorts } from './mesh/remedies.ts';
 import {
   appearsIsolated,
   countPeersConnectedOnElectionPort,

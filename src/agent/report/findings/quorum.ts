@@ -1,5 +1,5 @@
-import type { Link } from '../../model/link.ts';
-import type { QuorumRule } from '../../model/profile.ts';
+import type { Link } from '../../../common/model/link.ts';
+import type { QuorumRule } from '../../../common/model/profile.ts';
 import { hasHeartbeatTimedOut } from '../../quorum/connections/peer-connections.ts';
 import { countConnectedPeers } from '../../quorum/connections/peer-table.ts';
 import { getReceiveQueueKey, isQueueStuck } from '../../quorum/connections/queues.ts';
@@ -13,7 +13,6 @@ import {
   formatSockets,
 } from '../format.ts';
 import { explainByAbsentPods, includesPeer, listAbsentPods } from './absent-pods.ts';
-import { addElectionRace } from './ambient-elections.ts';
 import {
   type CauseAndRemedy,
   type FindingWithoutSeverity,
@@ -22,6 +21,7 @@ import {
 } from './finding.ts';
 import { hasOutageExceededGracePeriod } from './grace-period.ts';
 import { diagnoseFailureToJoinLeader, findWorkingLeader } from './join.ts';
+import { addElectionRace } from './mesh/ambient-elections.ts';
 import {
   countPeersConnectedOnElectionPort,
   describeDisconnectedPeers,

@@ -1,8 +1,12 @@
 /** Puts the findings into the one order that the health endpoints, the log, the status page and the page share. */
-import type { Finding, Report } from '../../model/report.ts';
-import { FINDING_SENTENCES } from '../../problems/finding-sentences.ts';
-import { FINDING_CODES, hasFindingTrait } from '../../problems/findings.ts';
-import { type MemberCause, OUTAGE_SENTENCES, rankSentence } from '../../problems/outage-causes.ts';
+import type { Finding, Report } from '../../../common/model/report.ts';
+import { FINDING_SENTENCES } from '../../../common/problems/finding-sentences.ts';
+import { FINDING_CODES, hasFindingTrait } from '../../../common/problems/findings.ts';
+import {
+  type MemberCause,
+  OUTAGE_SENTENCES,
+  rankSentence,
+} from '../../../common/problems/outage-causes.ts';
 import { assignSeverity, type FindingWithoutSeverity } from './finding.ts';
 
 export type OutageCause = NonNullable<Report['quorum']['causes']>[number];

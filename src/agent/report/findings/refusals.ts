@@ -1,9 +1,9 @@
 /** Detects a server that runs, but rejects writes or new connections. */
 
-import { findRefusal } from '../../model/server-status.ts';
-import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
-import { OUTAGE_REMEDIES } from '../../problems/outage-reasons.ts';
-import type { RefusalCode } from '../../problems/write-effects.ts';
+import { findRefusal } from '../../../common/model/server-status.ts';
+import { formatFindingRemedy } from '../../../common/problems/finding-remedies.ts';
+import { OUTAGE_REMEDIES } from '../../../common/problems/outage-reasons.ts';
+import type { RefusalCode } from '../../../common/problems/write-effects.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { getFreshServerStatus } from '../../quorum/local/server-faults.ts';
 import { formatSentence, formatServerStatus } from '../format.ts';

@@ -1,8 +1,8 @@
-import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
+import { formatFindingRemedy } from '../../../common/problems/finding-remedies.ts';
+import { formatDuration } from '../../../common/util/pure/duration.ts';
+import { formatNameList } from '../../../common/util/pure/lists.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { getFreshServerStatus } from '../../quorum/local/server-faults.ts';
-import { formatDuration } from '../../util/pure/duration.ts';
-import { formatNameList } from '../../util/pure/lists.ts';
 import { formatPeerConnectionEvidence } from '../format.ts';
 import { hasSymptomLasted } from './durations.ts';
 import type { CauseAndRemedy, FindingWithoutSeverity, ProblemDetector } from './finding.ts';

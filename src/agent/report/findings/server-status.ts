@@ -1,9 +1,9 @@
-import type { ServerMode } from '../../model/evidence.ts';
-import type { Observation } from '../../model/observation.ts';
-import { BLOCKED_BY_SCRIPT, type ServerStatus } from '../../model/server-status.ts';
-import { formatRole, type MemberRole } from '../../model/vocabulary.ts';
-import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
-import type { FindingCode } from '../../problems/findings.ts';
+import type { ServerMode } from '../../../common/model/evidence.ts';
+import type { Observation } from '../../../common/model/observation.ts';
+import { BLOCKED_BY_SCRIPT, type ServerStatus } from '../../../common/model/server-status.ts';
+import { formatRole, type MemberRole } from '../../../common/model/vocabulary.ts';
+import { formatFindingRemedy } from '../../../common/problems/finding-remedies.ts';
+import type { FindingCode } from '../../../common/problems/findings.ts';
 import { isOneShotScan } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { toInQuorumFlag } from '../../quorum/local/in-quorum.ts';

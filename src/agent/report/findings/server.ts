@@ -1,15 +1,15 @@
-import { isMeshProxyPort } from '../../links/mesh.ts';
-import { isPeerPort, type PortSpec } from '../../model/profile.ts';
-import { isReadable } from '../../model/server-status.ts';
-import { formatOwner, isLoopback, isWildcard } from '../../model/socket.ts';
-import { FINDING_STEPS, formatFindingRemedy } from '../../problems/finding-remedies.ts';
-import { fillInSteps } from '../../problems/steps.ts';
+import { isPeerPort, type PortSpec } from '../../../common/model/profile.ts';
+import { isReadable } from '../../../common/model/server-status.ts';
+import { formatOwner, isLoopback, isWildcard } from '../../../common/model/socket.ts';
+import { FINDING_STEPS, formatFindingRemedy } from '../../../common/problems/finding-remedies.ts';
+import { fillInSteps } from '../../../common/problems/steps.ts';
+import { formatDuration } from '../../../common/util/pure/duration.ts';
+import { formatNameList } from '../../../common/util/pure/lists.ts';
+import { isMeshProxyPort } from '../../connections/mesh.ts';
 import { hasConditionLasted } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { getListenerState } from '../../quorum/local/in-quorum.ts';
 import { listRequiredPorts } from '../../quorum/members/resolve-members.ts';
-import { formatDuration } from '../../util/pure/duration.ts';
-import { formatNameList } from '../../util/pure/lists.ts';
 import { formatPortNumbersForRole, formatSocketEvidence, formatSockets } from '../format.ts';
 import {
   describeSteps,

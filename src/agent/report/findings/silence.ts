@@ -1,11 +1,11 @@
 /** Reports the peers whose packets or heartbeats have stopped, after the sockets that showed it are gone. */
-import type { Address } from '../../model/socket.ts';
+import type { Address } from '../../../common/model/socket.ts';
+import { formatDuration } from '../../../common/util/pure/duration.ts';
+import { formatNameList, truncateList } from '../../../common/util/pure/lists.ts';
 import type { PeerEnding } from '../../quorum/connections/peer-endings.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { getPeerReport } from '../../quorum/local/peer-report.ts';
 import { findMemberByAddress } from '../../quorum/members/resolve-members.ts';
-import { formatDuration } from '../../util/pure/duration.ts';
-import { formatNameList, truncateList } from '../../util/pure/lists.ts';
 import { formatPeer } from '../format.ts';
 import { type FindingWithoutSeverity, ISOLATED_POD_REMEDY, SILENT_PEER_REMEDY } from './finding.ts';
 import { appearsIsolated } from './peer-facts.ts';

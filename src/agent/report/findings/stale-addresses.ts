@@ -1,8 +1,14 @@
 /** Detects that the server still uses the address that a member had before its pod was replaced. */
 
-import type { TroubleshootingAdvice } from '../../model/profile.ts';
-import { FINDING_STEPS } from '../../problems/finding-remedies.ts';
-import { addRequirement, createStep, fillInSteps, type Step } from '../../problems/steps.ts';
+import type { TroubleshootingAdvice } from '../../../common/model/profile.ts';
+import { FINDING_STEPS } from '../../../common/problems/finding-remedies.ts';
+import {
+  addRequirement,
+  createStep,
+  fillInSteps,
+  type Step,
+} from '../../../common/problems/steps.ts';
+import { formatNameList, truncateList } from '../../../common/util/pure/lists.ts';
 import { isOneShotScan } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import type { OldAddress } from '../../quorum/local/old-addresses.ts';
@@ -10,7 +16,6 @@ import {
   DNS_RECHECK_DELAY_MS,
   findFormerAddressOwner,
 } from '../../quorum/members/resolve-members.ts';
-import { formatNameList, truncateList } from '../../util/pure/lists.ts';
 import { formatSocketEvidence } from '../format.ts';
 import { getRequiredDurationMs } from './durations.ts';
 import type { CauseAndRemedy, FindingWithoutSeverity } from './finding.ts';

@@ -3,12 +3,12 @@
  * surviving a crash, so it must be visible before anyone asks to stop a pod.
  */
 
-import type { ServerStatus } from '../../model/server-status.ts';
-import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
+import type { ServerStatus } from '../../../common/model/server-status.ts';
+import { formatFindingRemedy } from '../../../common/problems/finding-remedies.ts';
+import { formatNameList } from '../../../common/util/pure/lists.ts';
 import { isOneShotScan } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { getFreshServerStatus } from '../../quorum/local/server-faults.ts';
-import { formatNameList } from '../../util/pure/lists.ts';
 import { formatPeer } from '../format.ts';
 import type { FindingWithoutSeverity } from './finding.ts';
 import { blameOldPrimaryAddress } from './stale-addresses.ts';

@@ -1,9 +1,9 @@
 /** Detects a leader whose connections contradict its member list. */
 
-import type { Link } from '../../model/link.ts';
-import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
+import type { Link } from '../../../common/model/link.ts';
+import { formatFindingRemedy } from '../../../common/problems/finding-remedies.ts';
+import { formatNameList } from '../../../common/util/pure/lists.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
-import { formatNameList } from '../../util/pure/lists.ts';
 import { formatSocketEvidence } from '../format.ts';
 import type { FindingWithoutSeverity } from './finding.ts';
 

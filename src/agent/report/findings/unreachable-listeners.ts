@@ -1,23 +1,23 @@
 /** Finds the peer ports that are bound to an address that the other members do not dial. */
 
-import { isLinkEstablished, type Link, type Listener } from '../../model/link.ts';
-import { isPeerPort, type PortSpec } from '../../model/profile.ts';
+import { isLinkEstablished, type Link, type Listener } from '../../../common/model/link.ts';
+import { isPeerPort, type PortSpec } from '../../../common/model/profile.ts';
 import {
   type Address,
   acceptsConnectionsAt,
   includesAllListenersOnPort,
   isIPv6,
   isLoopback,
-} from '../../model/socket.ts';
-import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
+} from '../../../common/model/socket.ts';
+import { formatFindingRemedy } from '../../../common/problems/finding-remedies.ts';
+import { formatNameList } from '../../../common/util/pure/lists.ts';
 import { isOneShotScan } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { findMemberByAddress } from '../../quorum/members/resolve-members.ts';
-import { formatNameList } from '../../util/pure/lists.ts';
 import { formatSocketEvidence } from '../format.ts';
 import type { FindingWithoutSeverity } from './finding.ts';
 import { isInStartupOrElectionGracePeriod } from './grace-period.ts';
-import { getEnvoyStatus } from './loopback-delivery.ts';
+import { getEnvoyStatus } from './mesh/loopback-delivery.ts';
 
 const IPV4_WILDCARD = '0.0.0.0';
 

@@ -1,16 +1,19 @@
+import type {
+  ClusterQuorumState,
+  EnsembleFacts,
+} from '../../../agent/quorum/ensemble/quorum-model.ts';
+import { summarizeEnsembleHealth } from '../../../agent/quorum/ensemble/summary.ts';
+import { buildEnsembleView, toMemberReport } from '../../../agent/quorum/ensemble/view.ts';
 import {
   buildEnsembleStatusDocument,
   type EnsembleStatusDocument,
-} from '../../../model/ensemble.ts';
-import type { MemberReport, PeerResponse } from '../../../model/evidence.ts';
-import { createMemberReport } from '../../../model/member-report.ts';
-import type { Report } from '../../../model/report.ts';
-import type { EvaluationSettings } from '../../../model/settings.ts';
-import { listVoterWeights } from '../../../model/vote-weights.ts';
-import type { ClusterQuorumState, EnsembleFacts } from '../../../quorum/ensemble/quorum-model.ts';
-import { summarizeEnsembleHealth } from '../../../quorum/ensemble/summary.ts';
-import { buildEnsembleView, toMemberReport } from '../../../quorum/ensemble/view.ts';
-import type { DataAgreement } from '../../../quorum/stop/stop-facts.ts';
+} from '../../../common/model/ensemble.ts';
+import type { MemberReport, PeerResponse } from '../../../common/model/evidence.ts';
+import { createMemberReport } from '../../../common/model/member-report.ts';
+import type { Report } from '../../../common/model/report.ts';
+import type { EvaluationSettings } from '../../../common/model/settings.ts';
+import { listVoterWeights } from '../../../common/model/vote-weights.ts';
+import type { DataAgreement } from '../../../hold/checks/stop-facts.ts';
 import type { CollectedEnsembleData } from '../collect/collection.ts';
 import type { PortDifference } from '../collect/ports-in-use.ts';
 import { compareMemberData } from './causes/divergence-causes.ts';

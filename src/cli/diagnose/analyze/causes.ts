@@ -1,7 +1,7 @@
 /** Runs every finder of causes, and passes the results to the ranking. */
 
-import { hasRole } from '../../problems/causes.ts';
-import { readProblemSteps } from '../../problems/problem-steps.ts';
+import { hasRole } from '../problems/causes.ts';
+import { readProblemSteps } from '../problems/problem-steps.ts';
 import { findDeniedPeerPorts, findFailedZtunnels } from './causes/ambient-causes.ts';
 import { findClientServiceFaults } from './causes/client-service-causes.ts';
 import { findDivergedData } from './causes/divergence-causes.ts';

@@ -1,7 +1,7 @@
 /** Decides whether a change itself shows the fault of its members. Its timing alone never does. */
 
-import { hasAction } from '../../../problems/steps.ts';
-import { parseQuantity } from '../../kubernetes/quantity.ts';
+import { hasAction } from '../../../common/problems/steps.ts';
+import { parseQuantity } from '../../kubectl/quantity.ts';
 import type { Change } from './causes/change-causes.ts';
 import { isDnsError } from './causes/dns-causes.ts';
 import type { ChangeContext } from './change-members.ts';

@@ -1,9 +1,9 @@
 /** Decides which members count as failing and as working if a change is suspected. */
 
-import { getStopRequirements } from '../../../collectors/server/stop-requirements.ts';
-import type { ClusterState, PodState } from '../../../problems/repair-state.ts';
-import { hasRole } from '../../problems/causes.ts';
+import { getStopRequirements } from '../../../agent/evidence/server/stop-requirements.ts';
+import type { ClusterState, PodState } from '../../../common/problems/repair-state.ts';
 import type { ChangeHistory } from '../collect/change-history.ts';
+import { hasRole } from '../problems/causes.ts';
 import { isDnsError } from './causes/dns-causes.ts';
 import { findFailedDataServer, isContainerFailing } from './containers.ts';
 import {

@@ -3,10 +3,10 @@
  * symptoms and repairs to the data. Any other change is only mentioned, below every cause that names a fault.
  */
 
-import { createStep } from '../../../problems/steps.ts';
-import { joinWithAnd } from '../../../util/pure/lists.ts';
-import { listCauseSteps } from '../../problems/cause-remedies.ts';
-import { hasRole, hasTrait } from '../../problems/causes.ts';
+import { createStep } from '../../../common/problems/steps.ts';
+import { joinWithAnd } from '../../../common/util/pure/lists.ts';
+import { listCauseSteps } from '../problems/cause-remedies.ts';
+import { hasRole, hasTrait } from '../problems/causes.ts';
 import { type Change, findChanges } from './causes/change-causes.ts';
 import { advisesChangingData } from './causes/volume-causes.ts';
 import { showsFault } from './change-evidence.ts';

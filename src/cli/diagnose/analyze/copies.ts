@@ -1,11 +1,11 @@
 /** Finds out which members still have their data. */
 
-import { getStopRequirements } from '../../../collectors/server/stop-requirements.ts';
-import { needsMajority } from '../../../model/profile.ts';
-import type { Copies } from '../../../problems/repair-state.ts';
-import { getMajority } from '../../../quorum/ensemble/voter-list.ts';
-import { computeMajorityThreshold } from '../../../quorum/members/resolve-members.ts';
-import { needsRebuild } from '../../problems/problem-steps.ts';
+import { getStopRequirements } from '../../../agent/evidence/server/stop-requirements.ts';
+import { getMajority } from '../../../agent/quorum/ensemble/voter-list.ts';
+import { computeMajorityThreshold } from '../../../agent/quorum/members/resolve-members.ts';
+import { needsMajority } from '../../../common/model/profile.ts';
+import type { Copies } from '../../../common/problems/repair-state.ts';
+import { needsRebuild } from '../problems/problem-steps.ts';
 import { lacksVolume } from './causes/event-causes.ts';
 import { findFailedDataServer } from './containers.ts';
 import {

@@ -2,11 +2,11 @@
  * Compares each member's listeners with the address that its peers dial. `diagnose` does not look up
  * the members' names, so a member's own report assumes that every address of its pod is dialed.
  */
-import { type DnsAnswers, UNKNOWN_POD } from '../../../model/names.ts';
-import { listPeerPorts } from '../../../model/profile.ts';
-import type { Finding } from '../../../model/report.ts';
-import { ONE_SHOT_SETTINGS } from '../../../model/settings.ts';
-import { type Address, isIPv6 } from '../../../model/socket.ts';
+import { type DnsAnswers, UNKNOWN_POD } from '../../../common/model/names.ts';
+import { listPeerPorts } from '../../../common/model/profile.ts';
+import type { Finding } from '../../../common/model/report.ts';
+import { ONE_SHOT_SETTINGS } from '../../../common/model/settings.ts';
+import { type Address, isIPv6 } from '../../../common/model/socket.ts';
 import {
   type AnalysisContext,
   type EvaluatedMember,

@@ -1,5 +1,5 @@
 /** Describes what an inspection of the pods shows about each member, for the decision to evict one. */
-import type { EnsembleFacts } from '../../../quorum/ensemble/quorum-model.ts';
+import type { EnsembleFacts } from '../../../agent/quorum/ensemble/quorum-model.ts';
 import { findHungMembers } from './causes/member-causes.ts';
 import { findNetworkFailureCauses } from './causes/network-causes.ts';
 import { type AnalysisContext, isMemberDown } from './evaluate-member.ts';

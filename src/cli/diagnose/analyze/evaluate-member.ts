@@ -1,18 +1,17 @@
-import type { DataReading } from '../../../model/data-readings.ts';
-import type { MemberReport, QueryResults } from '../../../model/evidence.ts';
-import type { LogSignature } from '../../../model/log-schema.ts';
-import type { Observation } from '../../../model/observation.ts';
-import type { Profile } from '../../../model/profile.ts';
-import { getQuorumPort } from '../../../model/profile.ts';
-import type { Report } from '../../../model/report.ts';
-import type { Replication, ServerStatus } from '../../../model/server-status.ts';
-import type { Ensemble, EvaluationSettings } from '../../../model/settings.ts';
-import { formatFourTuple, type Socket } from '../../../model/socket.ts';
-import { leadsQuorum } from '../../../quorum/ensemble/leaders.ts';
-import type { VoterList } from '../../../quorum/ensemble/voter-list.ts';
-import { STATE_BEFORE_FIRST_SCAN } from '../../../quorum/state.ts';
-import { assessMemberHealth } from '../../../report/assess.ts';
-import { getProblemDefinition } from '../../problems/causes.ts';
+import { leadsQuorum } from '../../../agent/quorum/ensemble/leaders.ts';
+import type { VoterList } from '../../../agent/quorum/ensemble/voter-list.ts';
+import { STATE_BEFORE_FIRST_SCAN } from '../../../agent/quorum/state.ts';
+import { assessMemberHealth } from '../../../agent/report/assess.ts';
+import type { DataReading } from '../../../common/model/data-readings.ts';
+import type { MemberReport, QueryResults } from '../../../common/model/evidence.ts';
+import type { LogSignature } from '../../../common/model/log-schema.ts';
+import type { Observation } from '../../../common/model/observation.ts';
+import type { Profile } from '../../../common/model/profile.ts';
+import { getQuorumPort } from '../../../common/model/profile.ts';
+import type { Report } from '../../../common/model/report.ts';
+import type { Replication, ServerStatus } from '../../../common/model/server-status.ts';
+import type { Ensemble, EvaluationSettings } from '../../../common/model/settings.ts';
+import { formatFourTuple, type Socket } from '../../../common/model/socket.ts';
 import type { ObjectOwner } from '../collect/change-history.ts';
 import type {
   ClientService,
@@ -26,6 +25,7 @@ import type {
   ProcReadFailureKind,
 } from '../collect/collection.ts';
 import type { MemberList } from '../collect/member-lists.ts';
+import { getProblemDefinition } from '../problems/causes.ts';
 import { hasExitedWithError, type RestartLoop } from './containers.ts';
 import type { TimestampedSocketTable } from './paths.ts';
 import type { DiagnosedProblem, NetworkPath } from './schema.ts';

@@ -1,8 +1,8 @@
-import type { Steps } from '../../../problems/steps.ts';
-import { groupBy } from '../../../util/pure/collections.ts';
-import { joinWithAnd } from '../../../util/pure/lists.ts';
-import type { LogErrorMatch } from '../../logs/scanner.ts';
-import { readLogSteps } from '../../problems/problem-steps.ts';
+import type { Steps } from '../../../common/problems/steps.ts';
+import { groupBy } from '../../../common/util/pure/collections.ts';
+import { joinWithAnd } from '../../../common/util/pure/lists.ts';
+import type { LogErrorMatch } from '../logs/scanner.ts';
+import { readLogSteps } from '../problems/problem-steps.ts';
 import { createDiagnosedProblem } from './evaluate-member.ts';
 import type { DiagnosedProblem } from './schema.ts';
 

@@ -1,14 +1,14 @@
 /** Describes the ensemble's state for `selectSteps`, which then fits the remedy of each cause to it. */
 
-import { listRebuildSteps, RETURN_VOLUMES } from '../../../problems/rebuild.ts';
-import { referToProcedure } from '../../../problems/remedy.ts';
-import type { ClusterState, RollingUpdate } from '../../../problems/repair-state.ts';
-import { selectSteps } from '../../../problems/select-steps.ts';
-import { createStep, getEffect, type Steps } from '../../../problems/steps.ts';
-import { joinWithAnd } from '../../../util/pure/lists.ts';
-import { formatStatefulSetTarget, quoteShellArgument } from '../../../util/pure/shell.ts';
-import { getProblemDefinition, hasTrait } from '../../problems/causes.ts';
+import { listRebuildSteps, RETURN_VOLUMES } from '../../../common/problems/rebuild.ts';
+import { referToProcedure } from '../../../common/problems/remedy.ts';
+import type { ClusterState, RollingUpdate } from '../../../common/problems/repair-state.ts';
+import { selectSteps } from '../../../common/problems/select-steps.ts';
+import { createStep, getEffect, type Steps } from '../../../common/problems/steps.ts';
+import { joinWithAnd } from '../../../common/util/pure/lists.ts';
+import { formatStatefulSetTarget, quoteShellArgument } from '../../../common/util/pure/shell.ts';
 import type { ChangeHistory } from '../collect/change-history.ts';
+import { getProblemDefinition, hasTrait } from '../problems/causes.ts';
 import { lacksVolume } from './causes/event-causes.ts';
 import { advisesChangingData } from './causes/volume-causes.ts';
 import type { ComparedMember } from './change-members.ts';

@@ -2,8 +2,8 @@
  * A member without data can form a quorum with one that is behind. A member that was stopped at that time may then
  * have the only copy of some writes, and it takes the leader's data as soon as it starts.
  */
-import { createStep } from '../../../problems/steps.ts';
-import { joinWithAnd } from '../../../util/pure/lists.ts';
+import { createStep } from '../../../common/problems/steps.ts';
+import { joinWithAnd } from '../../../common/util/pure/lists.ts';
 import type { ChangeHistory } from '../collect/change-history.ts';
 import { lacksVolume } from './causes/event-causes.ts';
 import {

@@ -1,9 +1,9 @@
-import { isOutage } from '../../../model/log-schema.ts';
-import { createStep } from '../../../problems/steps.ts';
-import { findLevel, isRoutineLevel } from '../../logs/line-kinds.ts';
-import type { ServerLog } from '../../logs/sources.ts';
-import { removeNumbers } from '../../logs/tail.ts';
-import { listCauseSteps } from '../../problems/cause-remedies.ts';
+import { isOutage } from '../../../common/model/log-schema.ts';
+import { createStep } from '../../../common/problems/steps.ts';
+import { findLevel, isRoutineLevel } from '../logs/line-kinds.ts';
+import type { ServerLog } from '../logs/sources.ts';
+import { removeNumbers } from '../logs/tail.ts';
+import { listCauseSteps } from '../problems/cause-remedies.ts';
 import { type MemberFailureExplanation, mergeFailureExplanationsByCode } from './explanations.ts';
 import type { DiagnosedProblem } from './schema.ts';
 

@@ -1,5 +1,5 @@
-import { toCanonicalAddress } from '../../../config/hosts.ts';
-import type { Address } from '../../../model/socket.ts';
+import { toCanonicalAddress } from '../../../common/input/hosts.ts';
+import type { Address } from '../../../common/model/socket.ts';
 
 /** Matches `[IPv6]:port` and `IPv4:port`. */
 const LOGGED_ENDPOINT = /(?:\[([\da-f:]+)\]|\b(\d+(?:\.\d+){3})):(\d+)/g;

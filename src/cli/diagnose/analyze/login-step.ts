@@ -1,9 +1,9 @@
 /** Asks for the servers' status if the first cause says only that the ensemble fails, or if a Secret may be at fault. */
 
-import { createStep } from '../../../problems/steps.ts';
-import { formatNamespaceFlag, quoteShellArgument } from '../../../util/pure/shell.ts';
-import { hasRole } from '../../problems/causes.ts';
+import { createStep } from '../../../common/problems/steps.ts';
+import { formatNamespaceFlag, quoteShellArgument } from '../../../common/util/pure/shell.ts';
 import type { CollectedEnsembleData } from '../collect/collection.ts';
+import { hasRole } from '../problems/causes.ts';
 import { listSuspectedSecrets } from './causes/secret-causes.ts';
 import type { EvaluatedMember } from './evaluate-member.ts';
 import { isWarningOrCritical } from './ranking.ts';

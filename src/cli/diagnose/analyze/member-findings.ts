@@ -1,10 +1,10 @@
 /** Combines the findings of `diagnose` with those of the installed sidecars. */
 
-import type { EnvoyPortConfig } from '../../../model/evidence.ts';
-import { listPeerPorts, type Profile } from '../../../model/profile.ts';
-import { PROXY_CONFIGURATION_EVIDENCE } from '../../../report/findings/loopback-delivery.ts';
-import { hasTrait } from '../../problems/causes.ts';
+import { PROXY_CONFIGURATION_EVIDENCE } from '../../../agent/report/findings/mesh/loopback-delivery.ts';
+import type { EnvoyPortConfig } from '../../../common/model/evidence.ts';
+import { listPeerPorts, type Profile } from '../../../common/model/profile.ts';
 import type { ReportedFinding } from '../collect/sidecar-findings.ts';
+import { hasTrait } from '../problems/causes.ts';
 import { listFindingsWithDialedAddresses } from './dialed-addresses.ts';
 import {
   type AnalysisContext,

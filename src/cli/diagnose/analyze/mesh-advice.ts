@@ -4,13 +4,13 @@ import {
   AMBIENT_TUNNEL_ADVICE,
   AMBIENT_TUNNEL_PORT,
   MESH_HINT_BY_KIND,
-} from '../../../problems/mesh-advice.ts';
-import { createStep, type Step } from '../../../problems/steps.ts';
-import { formatNameList } from '../../../util/pure/lists.ts';
-import { ISTIO_ROOT_NAMESPACE } from '../../kubernetes/traffic-resources.ts';
-import { listCauseSteps } from '../../problems/cause-remedies.ts';
+} from '../../../common/problems/mesh-advice.ts';
+import { createStep, type Step } from '../../../common/problems/steps.ts';
+import { formatNameList } from '../../../common/util/pure/lists.ts';
+import { ISTIO_ROOT_NAMESPACE } from '../../kubectl/traffic-resources.ts';
 import { createResourceFinding } from '../checks/resource-finding.ts';
 import type { KubernetesResourceProblem, MeshResources } from '../collect/collection.ts';
+import { listCauseSteps } from '../problems/cause-remedies.ts';
 import type { AnalysisContext } from './evaluate-member.ts';
 import { listProxyPorts } from './member-findings.ts';
 import type { DiagnosedProblem } from './schema.ts';

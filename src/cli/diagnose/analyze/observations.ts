@@ -1,6 +1,7 @@
 /** Lists what `kubectl describe` and `kubectl logs` would show about a member whose failure is unexplained. */
-import { hasRole } from '../../problems/causes.ts';
+
 import type { ContainerState } from '../collect/collection.ts';
+import { hasRole } from '../problems/causes.ts';
 import { findNewestWarning } from './causes/event-causes.ts';
 import { describeContainerState, findBlockingContainer } from './containers.ts';
 import {

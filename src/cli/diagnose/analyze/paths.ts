@@ -1,13 +1,13 @@
-import { detectTcpStall, isStartingToRetransmit } from '../../../links/stall.ts';
-import type { MeshKind } from '../../../model/link.ts';
+import { detectTcpStall, isStartingToRetransmit } from '../../../agent/connections/stall.ts';
+import { formatSocket } from '../../../agent/report/format.ts';
+import type { MeshKind } from '../../../common/model/link.ts';
 import {
   type Address,
   formatFourTuple,
   formatReversedFourTuple,
   type Socket,
   type SocketTable,
-} from '../../../model/socket.ts';
-import { formatSocket } from '../../../report/format.ts';
+} from '../../../common/model/socket.ts';
 import { MIN_SOCKET_SNAPSHOT_INTERVAL_MS } from '../collect/collection.ts';
 import type { NetworkPath } from './schema.ts';
 

@@ -9,12 +9,12 @@ import {
   joinSentences,
   mergeNotes,
   type Step,
-} from '../../../problems/steps.ts';
-import { findAwaited } from '../../../problems/waiting.ts';
-import { joinWithAnd } from '../../../util/pure/lists.ts';
-import { formatNamespaceFlag, quoteShellArgument } from '../../../util/pure/shell.ts';
-import { hasRole, hasTrait } from '../../problems/causes.ts';
+} from '../../../common/problems/steps.ts';
+import { findAwaited } from '../../../common/problems/waiting.ts';
+import { joinWithAnd } from '../../../common/util/pure/lists.ts';
+import { formatNamespaceFlag, quoteShellArgument } from '../../../common/util/pure/shell.ts';
 import type { ChangeHistory } from '../collect/change-history.ts';
+import { hasRole, hasTrait } from '../problems/causes.ts';
 import { lacksVolume } from './causes/event-causes.ts';
 import { isQuotedError } from './causes/log-causes.ts';
 import { advisesChangingData } from './causes/volume-causes.ts';

@@ -3,9 +3,9 @@ import {
   listPartitionSteps,
   REPLACE_PODS,
   selectDeletable,
-} from '../../../problems/restart-steps.ts';
-import { createStep, hasAction, hasOwnCommand } from '../../../problems/steps.ts';
-import { joinWithAnd } from '../../../util/pure/lists.ts';
+} from '../../../common/problems/restart-steps.ts';
+import { createStep, hasAction, hasOwnCommand } from '../../../common/problems/steps.ts';
+import { joinWithAnd } from '../../../common/util/pure/lists.ts';
 import type { ChangeContext, ComparedMember } from './change-members.ts';
 import type { DiagnosedProblem } from './schema.ts';
 

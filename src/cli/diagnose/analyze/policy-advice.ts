@@ -1,11 +1,11 @@
 /** Explains how to repair a sidecar that an admission policy added, which no template change can do. */
 
-import { formatPolicyName, formatRestartCommand } from '../../../problems/policy-command.ts';
-import { addMissingRestart } from '../../../problems/restart-steps.ts';
-import { createStep, hasAction, type Step } from '../../../problems/steps.ts';
-import { joinWithAnd } from '../../../util/pure/lists.ts';
-import { quoteShellArgument } from '../../../util/pure/shell.ts';
-import { CONTAINER_NAME } from '../../kubernetes/pods.ts';
+import { formatPolicyName, formatRestartCommand } from '../../../common/problems/policy-command.ts';
+import { addMissingRestart } from '../../../common/problems/restart-steps.ts';
+import { createStep, hasAction, type Step } from '../../../common/problems/steps.ts';
+import { joinWithAnd } from '../../../common/util/pure/lists.ts';
+import { quoteShellArgument } from '../../../common/util/pure/shell.ts';
+import { CONTAINER_NAME } from '../../kubectl/pods.ts';
 import { isContainerFailing } from './containers.ts';
 import { type EvaluatedMember, findServerContainerState, isInQuorum } from './evaluate-member.ts';
 import type { DiagnosedProblem } from './schema.ts';

@@ -1,6 +1,7 @@
 /** Decides whether the data collected from the pods proves that the ensemble has a quorum. */
-import type { EnsembleStatusDocument } from '../../../model/ensemble.ts';
-import type { ClusterQuorumState } from '../../../quorum/ensemble/quorum-model.ts';
+
+import type { ClusterQuorumState } from '../../../agent/quorum/ensemble/quorum-model.ts';
+import type { EnsembleStatusDocument } from '../../../common/model/ensemble.ts';
 import type { EvaluatedMember } from './evaluate-member.ts';
 
 /** A sidecar may have a login that this command lacks, so it can confirm a quorum of unknown voters. */

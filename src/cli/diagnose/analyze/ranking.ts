@@ -3,8 +3,8 @@
  * logged or inferred. `change-ranking.ts` adds the changes, of which those that only coincide in time come last.
  */
 
-import { createStep } from '../../../problems/steps.ts';
-import { hasRole, hasTrait } from '../../problems/causes.ts';
+import { createStep } from '../../../common/problems/steps.ts';
+import { hasRole, hasTrait } from '../problems/causes.ts';
 import {
   type AnalysisContext,
   type EvaluatedMember,

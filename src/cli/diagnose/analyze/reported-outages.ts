@@ -1,17 +1,17 @@
 /** Carries the outages that page into the diagnosis, so that the page and `diagnose` name the same reason. */
 
-import { findRefusal } from '../../../model/server-status.ts';
-import { FINDING_CODES } from '../../../problems/findings.ts';
+import { findRefusal } from '../../../common/model/server-status.ts';
+import { FINDING_CODES } from '../../../common/problems/findings.ts';
 import {
   OUTAGE_REASON_DESCRIPTIONS,
   OUTAGE_REASONS,
   type OutageReason,
-} from '../../../problems/outage-reasons.ts';
-import type { Steps } from '../../../problems/steps.ts';
-import { SYSTEM_OUTAGE_REMEDIES } from '../../../profiles/outage-remedies.ts';
-import { joinWithAnd } from '../../../util/pure/lists.ts';
-import { listCauseSteps } from '../../problems/cause-remedies.ts';
+} from '../../../common/problems/outage-reasons.ts';
+import type { Steps } from '../../../common/problems/steps.ts';
+import { joinWithAnd } from '../../../common/util/pure/lists.ts';
+import { SYSTEM_OUTAGE_REMEDIES } from '../../../systems/shared/outage-remedies.ts';
 import type { ReportedFinding } from '../collect/sidecar-findings.ts';
+import { listCauseSteps } from '../problems/cause-remedies.ts';
 import {
   type AnalysisContext,
   createDiagnosedProblem,

@@ -2,7 +2,7 @@
  * Finds the servers that keep restarting. Such a server works between two restarts, so only its pod's status
  * shows the fault. That status dates the last two restarts: the start and the end of the previous run.
  */
-import { computeMajorityThreshold } from '../../../quorum/members/resolve-members.ts';
+import { computeMajorityThreshold } from '../../../agent/quorum/members/resolve-members.ts';
 import { hasExitedWithError, type RestartLoop } from './containers.ts';
 import { type EvaluatedMember, isInQuorum, type ParsedMemberData } from './evaluate-member.ts';
 

@@ -1,12 +1,12 @@
 /** Explains how to revert a change without stopping a member that the quorum needs. */
 
-import { listPartitionSteps, REPLACE_PODS } from '../../../problems/restart-steps.ts';
-import { createStep, type Step } from '../../../problems/steps.ts';
+import { listPartitionSteps, REPLACE_PODS } from '../../../common/problems/restart-steps.ts';
+import { createStep, type Step } from '../../../common/problems/steps.ts';
 import {
   formatNamespaceFlag,
   formatStatefulSetTarget,
   quoteShellArgument,
-} from '../../../util/pure/shell.ts';
+} from '../../../common/util/pure/shell.ts';
 import type { ObjectOwner } from '../collect/change-history.ts';
 import type { ChangeContext, ComparedMember } from './change-members.ts';
 

@@ -1,10 +1,10 @@
 import * as z from 'zod';
-import { ensembleDocumentSchema } from '../../../model/ensemble-schema.ts';
-import { MESH_KINDS } from '../../../model/link.ts';
-import { reportSchema } from '../../../model/report-schema.ts';
-import type { Immutable } from '../../../model/vocabulary.ts';
-import { REPLICATION_ROLES } from '../../../model/vocabulary.ts';
-import { SEVERITIES } from '../../../problems/severity.ts';
+import { ensembleDocumentSchema } from '../../../common/model/ensemble-schema.ts';
+import { MESH_KINDS } from '../../../common/model/link.ts';
+import { reportSchema } from '../../../common/model/report-schema.ts';
+import type { Immutable } from '../../../common/model/vocabulary.ts';
+import { REPLICATION_ROLES } from '../../../common/model/vocabulary.ts';
+import { SEVERITIES } from '../../../common/problems/severity.ts';
 import {
   getEffect,
   joinSentences,
@@ -12,7 +12,7 @@ import {
   STEP_ACTIONS,
   STEP_EFFECTS,
   type Steps,
-} from '../../../problems/steps.ts';
+} from '../../../common/problems/steps.ts';
 
 const text = z.string();
 const nullableText = text.nullable();

@@ -1,7 +1,10 @@
-import { type EnsembleStatusDocument, formatEnsembleHealthLine } from '../../../model/ensemble.ts';
-import { joinWithAnd } from '../../../util/pure/lists.ts';
-import { hasTrait } from '../../problems/causes.ts';
+import {
+  type EnsembleStatusDocument,
+  formatEnsembleHealthLine,
+} from '../../../common/model/ensemble.ts';
+import { joinWithAnd } from '../../../common/util/pure/lists.ts';
 import type { CollectedEnsembleData } from '../collect/collection.ts';
+import { hasTrait } from '../problems/causes.ts';
 import { isChange } from './change-ranking.ts';
 import { type EvaluatedMember, isMemberDown } from './evaluate-member.ts';
 import { isConfirmedCause } from './observations.ts';

@@ -1,8 +1,8 @@
 /** Says why the health of an ensemble is unknown, and what to try next. */
 
-import { getFirstDnsLabel } from '../../../model/member-names.ts';
-import { joinWithAnd } from '../../../util/pure/lists.ts';
-import { quoteShellArgument } from '../../../util/pure/shell.ts';
+import { getFirstDnsLabel } from '../../../common/model/member-names.ts';
+import { joinWithAnd } from '../../../common/util/pure/lists.ts';
+import { quoteShellArgument } from '../../../common/util/pure/shell.ts';
 import type { EnsembleSize } from '../collect/collection.ts';
 import { describeMissingProgram } from '../collect/read-pod.ts';
 import type { EvaluatedMember } from './evaluate-member.ts';

@@ -4,10 +4,10 @@ import {
   formatPolicyCommand,
   formatPolicyName,
   formatPolicyRemoval,
-} from '../../../problems/policy-command.ts';
-import { formatPodDeletion } from '../../../problems/restart-steps.ts';
-import { createStep } from '../../../problems/steps.ts';
-import { joinWithAnd } from '../../../util/pure/lists.ts';
+} from '../../../common/problems/policy-command.ts';
+import { formatPodDeletion } from '../../../common/problems/restart-steps.ts';
+import { createStep } from '../../../common/problems/steps.ts';
+import { joinWithAnd } from '../../../common/util/pure/lists.ts';
 import type { CollectedEnsembleData } from '../collect/collection.ts';
 import type { EvaluatedMember } from './evaluate-member.ts';
 import type { DiagnosedProblem } from './schema.ts';

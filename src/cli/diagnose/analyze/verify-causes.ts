@@ -1,11 +1,11 @@
 /** Tests the causes that the finders have inferred against what the pods and servers show directly. */
 
-import { listPeerPorts } from '../../../model/profile.ts';
-import { type Address, acceptsConnectionsAt, type Socket } from '../../../model/socket.ts';
-import { createStep, VOLUME_REPAIR_HINT } from '../../../problems/steps.ts';
-import { joinWithAnd } from '../../../util/pure/lists.ts';
-import { quoteShellArgument } from '../../../util/pure/shell.ts';
-import { hasRole } from '../../problems/causes.ts';
+import { listPeerPorts } from '../../../common/model/profile.ts';
+import { type Address, acceptsConnectionsAt, type Socket } from '../../../common/model/socket.ts';
+import { createStep, VOLUME_REPAIR_HINT } from '../../../common/problems/steps.ts';
+import { joinWithAnd } from '../../../common/util/pure/lists.ts';
+import { quoteShellArgument } from '../../../common/util/pure/shell.ts';
+import { hasRole } from '../problems/causes.ts';
 import {
   type CauseContext,
   type EvaluatedMember,

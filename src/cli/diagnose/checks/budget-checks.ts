@@ -1,14 +1,14 @@
-import { joinWithAnd } from '../../../util/pure/lists.ts';
+import { joinWithAnd } from '../../../common/util/pure/lists.ts';
 import {
   computeEvictionAllowance,
   countToleratedFailures,
   findBudgetsOfPod,
   formatBudgetLimit,
-} from '../../kubernetes/disruption-budget.ts';
-import type { DisruptionBudgetObject } from '../../kubernetes/objects.ts';
-import { listCauseSteps } from '../../problems/cause-remedies.ts';
+} from '../../kubectl/disruption-budget.ts';
+import type { DisruptionBudgetObject } from '../../kubectl/objects.ts';
 import type { ClusterResources } from '../collect/cluster-resources.ts';
 import type { KubernetesResourceProblem } from '../collect/collection.ts';
+import { listCauseSteps } from '../problems/cause-remedies.ts';
 import { createResourceFinding } from './resource-finding.ts';
 
 export function checkDisruptionBudget({

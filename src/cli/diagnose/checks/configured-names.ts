@@ -1,14 +1,14 @@
 import { isIP } from 'node:net';
-import { listPeerPorts } from '../../../model/profile.ts';
-import { createStep } from '../../../problems/steps.ts';
-import { formatNamespaceFlag, quoteShellArgument } from '../../../util/pure/shell.ts';
-import { sanitizeLine } from '../../../util/terminal.ts';
-import { listLongRunningContainers, summarizeContainer } from '../../kubernetes/pods.ts';
-import { listCauseSteps } from '../../problems/cause-remedies.ts';
+import { listPeerPorts } from '../../../common/model/profile.ts';
+import { createStep } from '../../../common/problems/steps.ts';
+import { formatNamespaceFlag, quoteShellArgument } from '../../../common/util/pure/shell.ts';
+import { sanitizeLine } from '../../../common/util/terminal.ts';
+import { listLongRunningContainers, summarizeContainer } from '../../kubectl/pods.ts';
 import type { ClusterResources } from '../collect/cluster-resources.ts';
 import type { KubernetesResourceProblem } from '../collect/collection.ts';
 import { listSlicesOfService } from '../collect/endpoints.ts';
 import { summarizePodStatus } from '../collect/pod-details.ts';
+import { listCauseSteps } from '../problems/cause-remedies.ts';
 import { createResourceFinding } from './resource-finding.ts';
 
 /**

@@ -1,20 +1,20 @@
 /** Finds members that cannot connect to the others, because Istio requires mutual TLS and they have no proxy. */
 
-import { isPeerPort } from '../../../model/profile.ts';
-import { createStep } from '../../../problems/steps.ts';
-import { joinWithAnd } from '../../../util/pure/lists.ts';
-import { matchesSelector } from '../../kubernetes/label-selector.ts';
-import { findProxyBypass, hasIstioProxy, isAmbientPod } from '../../kubernetes/mesh-redirection.ts';
+import { isPeerPort } from '../../../common/model/profile.ts';
+import { createStep } from '../../../common/problems/steps.ts';
+import { joinWithAnd } from '../../../common/util/pure/lists.ts';
+import { matchesSelector } from '../../kubectl/label-selector.ts';
+import { findProxyBypass, hasIstioProxy, isAmbientPod } from '../../kubectl/mesh-redirection.ts';
 import type {
   PeerAuthenticationObject,
   PodObject,
   StatefulSetObject,
-} from '../../kubernetes/objects.ts';
-import { buildPodLabels } from '../../kubernetes/stateful-set.ts';
-import { ISTIO_ROOT_NAMESPACE } from '../../kubernetes/traffic-resources.ts';
-import { listCauseSteps } from '../../problems/cause-remedies.ts';
+} from '../../kubectl/objects.ts';
+import { buildPodLabels } from '../../kubectl/stateful-set.ts';
+import { ISTIO_ROOT_NAMESPACE } from '../../kubectl/traffic-resources.ts';
 import type { ClusterResources } from '../collect/cluster-resources.ts';
 import type { KubernetesResourceProblem } from '../collect/collection.ts';
+import { listCauseSteps } from '../problems/cause-remedies.ts';
 import { createResourceFinding } from './resource-finding.ts';
 
 const INJECT_KEY = 'sidecar.istio.io/inject';

@@ -1,8 +1,8 @@
-import { isPeerPort } from '../../../model/profile.ts';
-import { joinWithAnd } from '../../../util/pure/lists.ts';
-import { listCauseSteps } from '../../problems/cause-remedies.ts';
+import { isPeerPort } from '../../../common/model/profile.ts';
+import { joinWithAnd } from '../../../common/util/pure/lists.ts';
 import type { KubernetesResourceProblem } from '../collect/collection.ts';
 import type { PortDifference } from '../collect/ports-in-use.ts';
+import { listCauseSteps } from '../problems/cause-remedies.ts';
 import { createResourceFinding } from './resource-finding.ts';
 
 /** Reports ports that will change when the pods restart. Returns null if there are none. */

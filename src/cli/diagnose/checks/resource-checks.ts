@@ -1,26 +1,26 @@
-import { createStep } from '../../../problems/steps.ts';
-import { joinWithAnd } from '../../../util/pure/lists.ts';
+import { createStep } from '../../../common/problems/steps.ts';
+import { joinWithAnd } from '../../../common/util/pure/lists.ts';
 import {
   formatNamespaceFlag,
   formatStatefulSetTarget,
   quoteShellArgument,
-} from '../../../util/pure/shell.ts';
-import { resolvePodCount } from '../../kubernetes/disruption-budget.ts';
-import { formatFieldManagerFlag } from '../../kubernetes/field-manager.ts';
-import type { ContainerObject } from '../../kubernetes/objects.ts';
-import { isQuorumProbeContainer } from '../../kubernetes/pods.ts';
+} from '../../../common/util/pure/shell.ts';
+import { resolvePodCount } from '../../kubectl/disruption-budget.ts';
+import { formatFieldManagerFlag } from '../../kubectl/field-manager.ts';
+import type { ContainerObject } from '../../kubectl/objects.ts';
+import { isQuorumProbeContainer } from '../../kubectl/pods.ts';
 import {
   findOperatorResource,
   hasParallelPodManagement,
   isPodOutdated,
   requiresManualPodReplacement,
   usesOnDeleteStrategy,
-} from '../../kubernetes/stateful-set.ts';
-import { KEEP_RUNNING_MEMBERS, listCauseSteps } from '../../problems/cause-remedies.ts';
+} from '../../kubectl/stateful-set.ts';
 import type { ClusterResources } from '../collect/cluster-resources.ts';
 import type { CollectedEnsembleData, KubernetesResourceProblem } from '../collect/collection.ts';
 import { collectOrReportGap } from '../collect/gaps.ts';
 import { summarizePodStatus } from '../collect/pod-details.ts';
+import { KEEP_RUNNING_MEMBERS, listCauseSteps } from '../problems/cause-remedies.ts';
 import { checkDisruptionBudget } from './budget-checks.ts';
 import { checkConfiguredNames } from './configured-names.ts';
 import { checkStrictMtls } from './mtls-checks.ts';

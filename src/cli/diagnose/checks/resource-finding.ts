@@ -1,7 +1,7 @@
-import { describeRemedy } from '../../../problems/select-steps.ts';
-import type { Steps } from '../../../problems/steps.ts';
-import { getProblemDefinition } from '../../problems/causes.ts';
+import { describeRemedy } from '../../../common/problems/select-steps.ts';
+import type { Steps } from '../../../common/problems/steps.ts';
 import type { KubernetesResourceProblem } from '../collect/collection.ts';
+import { getProblemDefinition } from '../problems/causes.ts';
 
 /**
  * Creates the description of a problem in a Kubernetes object. The severity defaults to that of its

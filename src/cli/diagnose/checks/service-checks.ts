@@ -1,20 +1,19 @@
-import { isPeerPort, type Profile } from '../../../model/profile.ts';
-import { createStep } from '../../../problems/steps.ts';
-import { joinWithAnd } from '../../../util/pure/lists.ts';
-import { formatNamespaceFlag, quoteShellArgument } from '../../../util/pure/shell.ts';
-import { sanitizeLine } from '../../../util/terminal.ts';
-import { formatFieldManagerFlag } from '../../kubernetes/field-manager.ts';
-import { matchesSelector } from '../../kubernetes/label-selector.ts';
+import { isPeerPort, type Profile } from '../../../common/model/profile.ts';
+import { createStep } from '../../../common/problems/steps.ts';
+import { joinWithAnd } from '../../../common/util/pure/lists.ts';
+import { formatNamespaceFlag, quoteShellArgument } from '../../../common/util/pure/shell.ts';
+import { sanitizeLine } from '../../../common/util/terminal.ts';
+import { formatFieldManagerFlag } from '../../kubectl/field-manager.ts';
+import { matchesSelector } from '../../kubectl/label-selector.ts';
 import type {
   EndpointSliceObject,
   PodObject,
   ServiceObject,
   StatefulSetObject,
-} from '../../kubernetes/objects.ts';
-import { listLongRunningContainers, summarizeContainer } from '../../kubernetes/pods.ts';
-import { POD_NAME_LABEL } from '../../kubernetes/stateful-set.ts';
-import { listCauseSteps } from '../../problems/cause-remedies.ts';
-import { hasServiceLookupInImage } from '../../profiles/containers.ts';
+} from '../../kubectl/objects.ts';
+import { listLongRunningContainers, summarizeContainer } from '../../kubectl/pods.ts';
+import { POD_NAME_LABEL } from '../../kubectl/stateful-set.ts';
+import { hasServiceLookupInImage } from '../../shared/containers.ts';
 import type { ClusterResources } from '../collect/cluster-resources.ts';
 import {
   type ClientService,
@@ -25,6 +24,7 @@ import {
 import { listEndpointAddresses, listSlicesOfService } from '../collect/endpoints.ts';
 import { listPodSpecs } from '../collect/locate.ts';
 import { summarizePodStatus } from '../collect/pod-details.ts';
+import { listCauseSteps } from '../problems/cause-remedies.ts';
 import { createResourceFinding } from './resource-finding.ts';
 
 /**

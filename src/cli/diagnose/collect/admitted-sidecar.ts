@@ -1,21 +1,21 @@
 import * as z from 'zod';
-import { parseCount } from '../../../util/pure/numbers.ts';
-import { sanitizeLine } from '../../../util/terminal.ts';
-import type { Kubectl } from '../../kubernetes/kubectl.ts';
-import type { ContainerObject, PodObject, StatefulSetObject } from '../../kubernetes/objects.ts';
-import { NAMED_FILE_PREFIX, POD_LOGIN_FOLDER } from '../../kubernetes/pod-login.ts';
+import { parseCount } from '../../../common/util/pure/numbers.ts';
+import { sanitizeLine } from '../../../common/util/terminal.ts';
+import type { Kubectl } from '../../kubectl/kubectl.ts';
+import type { ContainerObject, PodObject, StatefulSetObject } from '../../kubectl/objects.ts';
+import { NAMED_FILE_PREFIX, POD_LOGIN_FOLDER } from '../../kubectl/pod-login.ts';
 import {
   computeUsageMilliUnits,
   formatMilliUnits,
   NODE_RESOURCES,
-} from '../../kubernetes/pod-resources.ts';
+} from '../../kubectl/pod-resources.ts';
 import {
   CONTAINER_NAME,
   isQuorumProbeContainer,
   listLongRunningContainers,
-} from '../../kubernetes/pods.ts';
-import { findSidecarPolicy } from '../../kubernetes/sidecar-policy.ts';
-import { REVISION_LABEL, requiresManualPodReplacement } from '../../kubernetes/stateful-set.ts';
+} from '../../kubectl/pods.ts';
+import { findSidecarPolicy } from '../../kubectl/sidecar-policy.ts';
+import { REVISION_LABEL, requiresManualPodReplacement } from '../../kubectl/stateful-set.ts';
 import type { CollectedEnsembleData, PodFailureDetails } from './collection.ts';
 import type { EnsembleKubernetesObjects } from './locate.ts';
 

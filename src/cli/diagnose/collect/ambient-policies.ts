@@ -1,9 +1,9 @@
 /** Checks whether the policies let every member open new connections to every other one in ambient mode. */
 
-import { AMBIENT_TUNNEL_PORT } from '../../../problems/mesh-advice.ts';
-import { formatNameList } from '../../../util/pure/lists.ts';
-import type { Match } from '../../../util/pure/match.ts';
-import { sanitizeLine } from '../../../util/terminal.ts';
+import { AMBIENT_TUNNEL_PORT } from '../../../common/problems/mesh-advice.ts';
+import { formatNameList } from '../../../common/util/pure/lists.ts';
+import type { Match } from '../../../common/util/pure/match.ts';
+import { sanitizeLine } from '../../../common/util/terminal.ts';
 import {
   type AuthorizationPolicy,
   type AuthorizationVerdict,
@@ -14,17 +14,17 @@ import {
   type MeshIdentity,
   mayAllowFromRoot,
   parseAuthorizationPolicies,
-} from '../../kubernetes/authorization-policies.ts';
-import { isUnchangedSince } from '../../kubernetes/last-change.ts';
+} from '../../kubectl/authorization-policies.ts';
+import { isUnchangedSince } from '../../kubectl/last-change.ts';
 import {
   evaluateConnection,
   type NetworkPolicyVerdict,
   parseNetworkPolicies,
-} from '../../kubernetes/network-policies.ts';
-import type { PodObject, StatefulSetObject } from '../../kubernetes/objects.ts';
-import type { PodConnection, PolicyVerdict } from '../../kubernetes/policy-match.ts';
-import { listPodPairs, type PodPair, predictReplacements } from '../../kubernetes/replacements.ts';
-import { ISTIO_ROOT_NAMESPACE } from '../../kubernetes/traffic-resources.ts';
+} from '../../kubectl/network-policies.ts';
+import type { PodObject, StatefulSetObject } from '../../kubectl/objects.ts';
+import type { PodConnection, PolicyVerdict } from '../../kubectl/policy-match.ts';
+import { listPodPairs, type PodPair, predictReplacements } from '../../kubectl/replacements.ts';
+import { ISTIO_ROOT_NAMESPACE } from '../../kubectl/traffic-resources.ts';
 import { MAX_MESH_RESOURCES, type MeshResources } from './collection.ts';
 
 export const DEFAULT_MESH_IDENTITY: MeshIdentity = {

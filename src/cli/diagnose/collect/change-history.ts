@@ -3,8 +3,8 @@ import * as z from 'zod';
 import {
   printableLinesSchema as lines,
   printableTextSchema as text,
-} from '../../../model/evidence-schema.ts';
-import type { Immutable } from '../../../model/vocabulary.ts';
+} from '../../../common/model/evidence-schema.ts';
+import type { Immutable } from '../../../common/model/vocabulary.ts';
 
 export const MAX_HISTORY_ITEMS = 64;
 const list = <Item extends z.ZodRawShape>(item: Item) =>

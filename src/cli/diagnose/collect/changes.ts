@@ -1,10 +1,10 @@
 /** Collects how the pods' revisions differ, and when their ConfigMaps and volume claims were written. */
 
 import * as z from 'zod';
-import { sanitizeLine } from '../../../util/terminal.ts';
-import { listClaimNames } from '../../kubernetes/claims.ts';
-import { isManagedByFlux } from '../../kubernetes/field-manager.ts';
-import { getObjects, type Kubectl } from '../../kubernetes/kubectl.ts';
+import { sanitizeLine } from '../../../common/util/terminal.ts';
+import { listClaimNames } from '../../kubectl/claims.ts';
+import { isManagedByFlux } from '../../kubectl/field-manager.ts';
+import { getObjects, type Kubectl } from '../../kubectl/kubectl.ts';
 import {
   type ConfigMapObject,
   type ControllerRevisionObject,
@@ -12,14 +12,14 @@ import {
   parseConfigMaps,
   parseControllerRevisions,
   type StatefulSetObject,
-} from '../../kubernetes/objects.ts';
-import { listConfigMapNames } from '../../kubernetes/pods.ts';
+} from '../../kubectl/objects.ts';
+import { listConfigMapNames } from '../../kubectl/pods.ts';
 import {
   findOperatorResource,
   formatStrategyPatchCommand,
   REVISION_LABEL,
   requiresManualPodReplacement,
-} from '../../kubernetes/stateful-set.ts';
+} from '../../kubectl/stateful-set.ts';
 import { type ChangeHistory, MAX_HISTORY_ITEMS, type ObjectOwner } from './change-history.ts';
 import type { CollectedEnsembleData, CollectedPod } from './collection.ts';
 import type { GapReporter } from './gaps.ts';

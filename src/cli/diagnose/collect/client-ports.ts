@@ -3,11 +3,11 @@
  * several client ports on purpose, such as the one without TLS, or keep clients from some members. A closed
  * port therefore counts only if all are closed, or if the replacement of a pod closes it.
  */
-import { evaluateAnyIngress, type NetworkPolicy } from '../../kubernetes/network-policies.ts';
-import type { PodObject, StatefulSetObject } from '../../kubernetes/objects.ts';
-import type { PolicyVerdict } from '../../kubernetes/policy-match.ts';
-import { predictReplacements } from '../../kubernetes/replacements.ts';
-import { isPodOutdated } from '../../kubernetes/stateful-set.ts';
+import { evaluateAnyIngress, type NetworkPolicy } from '../../kubectl/network-policies.ts';
+import type { PodObject, StatefulSetObject } from '../../kubectl/objects.ts';
+import type { PolicyVerdict } from '../../kubectl/policy-match.ts';
+import { predictReplacements } from '../../kubectl/replacements.ts';
+import { isPodOutdated } from '../../kubectl/stateful-set.ts';
 
 /** A listening client port, and whether the policies open it to at least one source. */
 export interface ClientListener extends PolicyVerdict {

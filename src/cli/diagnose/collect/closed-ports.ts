@@ -2,11 +2,11 @@
  * Finds the ports that the members need and that NetworkPolicies close. A policy may not be
  * enforced, and open connections outlive one that is, so only a new connection shows its effect.
  */
-import type { MeshKind } from '../../../model/link.ts';
-import { isPeerPort, type Profile } from '../../../model/profile.ts';
-import { sanitizeLine } from '../../../util/terminal.ts';
-import { getObjects, type Kubectl, type KubectlGetFailure } from '../../kubernetes/kubectl.ts';
-import { hasIstioProxy } from '../../kubernetes/mesh-redirection.ts';
+import type { MeshKind } from '../../../common/model/link.ts';
+import { isPeerPort, type Profile } from '../../../common/model/profile.ts';
+import { sanitizeLine } from '../../../common/util/terminal.ts';
+import { getObjects, type Kubectl, type KubectlGetFailure } from '../../kubectl/kubectl.ts';
+import { hasIstioProxy } from '../../kubectl/mesh-redirection.ts';
 import {
   DIRECTIONS,
   type Direction,
@@ -16,12 +16,12 @@ import {
   NETWORK_POLICY_RESOURCE,
   type NetworkPolicy,
   parseNetworkPolicies,
-} from '../../kubernetes/network-policies.ts';
-import type { PodObject } from '../../kubernetes/objects.ts';
-import { listLongRunningContainers } from '../../kubernetes/pods.ts';
-import type { PodConnection, PolicyVerdict } from '../../kubernetes/policy-match.ts';
-import { listPodPairs, predictReplacements } from '../../kubernetes/replacements.ts';
-import { ADMIN_PORT_BY_MESH_CONTAINER } from '../../profiles/containers.ts';
+} from '../../kubectl/network-policies.ts';
+import type { PodObject } from '../../kubectl/objects.ts';
+import { listLongRunningContainers } from '../../kubectl/pods.ts';
+import type { PodConnection, PolicyVerdict } from '../../kubectl/policy-match.ts';
+import { listPodPairs, predictReplacements } from '../../kubectl/replacements.ts';
+import { ADMIN_PORT_BY_MESH_CONTAINER } from '../../shared/containers.ts';
 import { listNames } from './ambient-policies.ts';
 import {
   type ClientListener,

@@ -1,10 +1,10 @@
-import type { Profile } from '../../../model/profile.ts';
+import type { Profile } from '../../../common/model/profile.ts';
 import type {
   DisruptionBudgetObject,
   EndpointSliceObject,
   PeerAuthenticationObject,
   ServiceObject,
-} from '../../kubernetes/objects.ts';
+} from '../../kubectl/objects.ts';
 import type { EnsembleKubernetesObjects } from './locate.ts';
 
 /** The ensemble and its related objects. A field is null if the objects could not be read. */

@@ -1,10 +1,10 @@
-import { quote, UsageError } from '../../../config/usage-error.ts';
+import { quote, UsageError } from '../../../common/input/usage-error.ts';
 import {
   formatStrategyPatchCommand,
   hasParallelPodManagement,
   mayRecreatePodsFromOldTemplate,
   ROLLING_UPDATE,
-} from '../../kubernetes/stateful-set.ts';
+} from '../../kubectl/stateful-set.ts';
 import { type DetectionOverrides, type DiagnoseTarget, formatTarget } from '../request.ts';
 import type { PolicyCheckMemory } from './closed-ports.ts';
 import type { ClusterResources } from './cluster-resources.ts';

@@ -7,11 +7,11 @@ import {
   printableLinesSchema,
   printableTextSchema,
   srvrResponseSchema,
-} from '../../../model/evidence-schema.ts';
-import { serverStatusSchema } from '../../../model/server-status-schema.ts';
-import { stepsSchema } from '../../../model/step-schema.ts';
-import type { Immutable } from '../../../model/vocabulary.ts';
-import { SEVERITIES } from '../../../problems/severity.ts';
+} from '../../../common/model/evidence-schema.ts';
+import { serverStatusSchema } from '../../../common/model/server-status-schema.ts';
+import { stepsSchema } from '../../../common/model/step-schema.ts';
+import type { Immutable } from '../../../common/model/vocabulary.ts';
+import { SEVERITIES } from '../../../common/problems/severity.ts';
 import { changeHistorySchema } from './change-history.ts';
 import { logResultSchema } from './log-result.ts';
 import { reportedFindingsSchema } from './sidecar-findings.ts';

@@ -1,15 +1,11 @@
 /** Opens a new TCP connection from one pod to another with `kubectl exec`, and closes it without sending data. */
 import { isIP } from 'node:net';
-import type { PortState } from '../../../collectors/port-test.ts';
-import {
-  DEFAULT_KUBECTL_LIMITS,
-  type Kubectl,
-  type KubectlResult,
-} from '../../kubernetes/kubectl.ts';
-import { findProxyBypass } from '../../kubernetes/mesh-redirection.ts';
-import { isQuorumProbeContainer, listLongRunningContainers } from '../../kubernetes/pods.ts';
-import type { PodConnection } from '../../kubernetes/policy-match.ts';
-import { ADMIN_PORT_BY_MESH_CONTAINER } from '../../profiles/containers.ts';
+import type { PortState } from '../../../agent/evidence/port-test.ts';
+import { DEFAULT_KUBECTL_LIMITS, type Kubectl, type KubectlResult } from '../../kubectl/kubectl.ts';
+import { findProxyBypass } from '../../kubectl/mesh-redirection.ts';
+import { isQuorumProbeContainer, listLongRunningContainers } from '../../kubectl/pods.ts';
+import type { PodConnection } from '../../kubectl/policy-match.ts';
+import { ADMIN_PORT_BY_MESH_CONTAINER } from '../../shared/containers.ts';
 import { NODE_COMMAND } from './read-pod.ts';
 
 export type ConnectionResult =

@@ -1,10 +1,6 @@
-import {
-  DEFAULT_KUBECTL_LIMITS,
-  type Kubectl,
-  type KubectlResult,
-} from '../../kubernetes/kubectl.ts';
-import { createLogAnalyzer } from '../../logs/analyzer.ts';
-import { readLogLines } from '../../logs/lines.ts';
+import { DEFAULT_KUBECTL_LIMITS, type Kubectl, type KubectlResult } from '../../kubectl/kubectl.ts';
+import { createLogAnalyzer } from '../logs/analyzer.ts';
+import { readLogLines } from '../logs/lines.ts';
 import type { ContainerState } from './collection.ts';
 import type { EvidenceReader } from './pod-events.ts';
 

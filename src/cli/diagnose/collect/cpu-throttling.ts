@@ -1,6 +1,6 @@
-import { sanitizeLine } from '../../../util/terminal.ts';
-import { DEFAULT_KUBECTL_LIMITS, type Kubectl } from '../../kubernetes/kubectl.ts';
-import type { PodObject } from '../../kubernetes/objects.ts';
+import { sanitizeLine } from '../../../common/util/terminal.ts';
+import { DEFAULT_KUBECTL_LIMITS, type Kubectl } from '../../kubectl/kubectl.ts';
+import type { PodObject } from '../../kubectl/objects.ts';
 import type { PodFailureDetails } from './collection.ts';
 import { findServerContainer } from './pod-details.ts';
 import { isPodRunning } from './read-pod.ts';

@@ -1,39 +1,34 @@
-import { withErrorContext } from '../../../config/sources.ts';
-import { UsageError } from '../../../config/usage-error.ts';
+import {
+  detectSystemFromListeningPorts,
+  KNOWN_SYSTEM_PORTS,
+} from '../../../agent/config/listening-ports.ts';
+import { withErrorContext } from '../../../agent/config/sources.ts';
+import { UsageError } from '../../../common/input/usage-error.ts';
 import {
   getBuiltInProfile,
   portOverrideOptionType,
   validatePortOverrides,
-} from '../../../config/values.ts';
-import type { Profile } from '../../../model/profile.ts';
-import {
-  formatPorts,
-  overridePorts,
-  type PortOverride,
-  PROFILES,
-} from '../../../profiles/index.ts';
-import {
-  detectSystemFromListeningPorts,
-  KNOWN_SYSTEM_PORTS,
-} from '../../../profiles/listening-ports.ts';
-import { addBuiltInLogRules } from '../../../profiles/logs/index.ts';
-import type { ContainerObject, PodObject } from '../../kubernetes/objects.ts';
+} from '../../../common/input/values.ts';
+import type { Profile } from '../../../common/model/profile.ts';
+import { formatPorts, overridePorts, type PortOverride, PROFILES } from '../../../systems/index.ts';
+import { addBuiltInLogRules } from '../../../systems/logs.ts';
+import type { ContainerObject, PodObject } from '../../kubectl/objects.ts';
 import {
   isQuorumProbeContainer,
   listDeclaredPorts,
   listLongRunningContainers,
   summarizeContainer,
-} from '../../kubernetes/pods.ts';
-import { readServerSettings } from '../../kubernetes/server-settings.ts';
-import { selectUsedConfigMaps } from '../../kubernetes/used-config-maps.ts';
+} from '../../kubectl/pods.ts';
+import { readServerSettings } from '../../kubectl/server-settings.ts';
+import { selectUsedConfigMaps } from '../../kubectl/used-config-maps.ts';
 import {
   ADMIN_PORT_BY_MESH_CONTAINER,
   type ContainerSummary,
   detectSystemFromContainers,
   isContainerRunningDataServer,
   isContainerRunningSystem,
-} from '../../profiles/containers.ts';
-import { readDeclaredPorts } from '../../profiles/from-settings.ts';
+} from '../../shared/containers.ts';
+import { readDeclaredPorts } from '../../shared/from-settings.ts';
 import type { DetectionOverrides } from '../request.ts';
 import type { DetectedProfile, PodProcSnapshot } from './collection.ts';
 import { type ConfiguredPodSpec, type EnsembleKubernetesObjects, listPodSpecs } from './locate.ts';

@@ -1,9 +1,9 @@
-import type { Profile } from '../../../model/profile.ts';
-import { PatternTimeoutError } from '../../../util/profile-pattern.ts';
-import type { Kubectl } from '../../kubernetes/kubectl.ts';
-import type { PodObject } from '../../kubernetes/objects.ts';
-import { readLogLines } from '../../logs/lines.ts';
-import { createDivergenceScanner } from '../../logs/scanner.ts';
+import type { Profile } from '../../../common/model/profile.ts';
+import { PatternTimeoutError } from '../../../common/util/profile-pattern.ts';
+import type { Kubectl } from '../../kubectl/kubectl.ts';
+import type { PodObject } from '../../kubectl/objects.ts';
+import { readLogLines } from '../logs/lines.ts';
+import { createDivergenceScanner } from '../logs/scanner.ts';
 import { readLog } from './container-log.ts';
 import { findServerContainer } from './pod-details.ts';
 

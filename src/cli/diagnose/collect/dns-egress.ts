@@ -1,13 +1,13 @@
 /** Checks whether members whose egress is isolated can still reach DNS, for which Kubernetes makes no exception. */
 
-import { stripDomain } from '../../../model/member-names.ts';
-import { joinWithAnd } from '../../../util/pure/lists.ts';
-import { sanitizeLine } from '../../../util/terminal.ts';
-import type { Kubectl } from '../../kubernetes/kubectl.ts';
-import { evaluateDnsEgress, type NetworkPolicy } from '../../kubernetes/network-policies.ts';
-import type { PodObject } from '../../kubernetes/objects.ts';
-import { listLongRunningContainers } from '../../kubernetes/pods.ts';
-import { ADMIN_PORT_BY_MESH_CONTAINER } from '../../profiles/containers.ts';
+import { stripDomain } from '../../../common/model/member-names.ts';
+import { joinWithAnd } from '../../../common/util/pure/lists.ts';
+import { sanitizeLine } from '../../../common/util/terminal.ts';
+import type { Kubectl } from '../../kubectl/kubectl.ts';
+import { evaluateDnsEgress, type NetworkPolicy } from '../../kubectl/network-policies.ts';
+import type { PodObject } from '../../kubectl/objects.ts';
+import { listLongRunningContainers } from '../../kubectl/pods.ts';
+import { ADMIN_PORT_BY_MESH_CONTAINER } from '../../shared/containers.ts';
 import { listNames } from './ambient-policies.ts';
 import type { DnsEgress } from './collection.ts';
 import type { KubeletRequests } from './kubelet-requests.ts';

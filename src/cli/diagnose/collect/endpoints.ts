@@ -1,4 +1,4 @@
-import type { EndpointSliceObject } from '../../kubernetes/objects.ts';
+import type { EndpointSliceObject } from '../../kubectl/objects.ts';
 import type { ClusterResources } from './cluster-resources.ts';
 
 /** The label that links an EndpointSlice to its Service (`discovery.k8s.io/v1`). */

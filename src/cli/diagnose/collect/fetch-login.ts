@@ -1,15 +1,12 @@
 /** Reads the login of `--pod-login` with the user's own RBAC permissions, and keeps it only in memory. */
 
-import {
-  type HttpClientConfig,
-  listAuthorizations,
-} from '../../../collectors/client-connection.ts';
-import { loadClientConfig } from '../../../collectors/peer-client.ts';
-import type { LoginKey } from '../../../model/login-key.ts';
-import { formatKeyReference, type KeyReference } from '../../kubernetes/key-references.ts';
-import { getObjects, type Kubectl } from '../../kubernetes/kubectl.ts';
-import type { LoginSources } from '../../kubernetes/login-sources.ts';
-import { parseConfigMaps, parseSecrets } from '../../kubernetes/objects.ts';
+import { loadClientConfig } from '../../../agent/evidence/peers/peer-client.ts';
+import { type HttpClientConfig, listAuthorizations } from '../../../common/io/client-connection.ts';
+import type { LoginKey } from '../../../common/model/login-key.ts';
+import { formatKeyReference, type KeyReference } from '../../kubectl/key-references.ts';
+import { getObjects, type Kubectl } from '../../kubectl/kubectl.ts';
+import type { LoginSources } from '../../kubectl/login-sources.ts';
+import { parseConfigMaps, parseSecrets } from '../../kubectl/objects.ts';
 import {
   deriveServerAccess,
   describeAccess,
@@ -19,8 +16,8 @@ import {
   POD_LOGIN_FOLDER,
   type PodLogin,
   type ServerAccess,
-} from '../../kubernetes/pod-login.ts';
-import { readServerSettings } from '../../kubernetes/server-settings.ts';
+} from '../../kubectl/pod-login.ts';
+import { readServerSettings } from '../../kubectl/server-settings.ts';
 import type { DetectionOverrides, DiagnoseTarget } from '../request.ts';
 import { detectProfileFromPods } from './detect-profile.ts';
 import { type EnsembleKubernetesObjects, fetchEnsembleKubernetesObjects } from './locate.ts';

@@ -1,13 +1,13 @@
-import type { Profile } from '../../../model/profile.ts';
-import { listTerminatingClaims } from '../../kubernetes/claims.ts';
-import { DEFAULT_KUBECTL_LIMITS, getObjects, type Kubectl } from '../../kubernetes/kubectl.ts';
-import { hasIstioProxy } from '../../kubernetes/mesh-redirection.ts';
+import type { Profile } from '../../../common/model/profile.ts';
+import { listTerminatingClaims } from '../../kubectl/claims.ts';
+import { DEFAULT_KUBECTL_LIMITS, getObjects, type Kubectl } from '../../kubectl/kubectl.ts';
+import { hasIstioProxy } from '../../kubectl/mesh-redirection.ts';
 import {
   parseDisruptionBudgets,
   parseEndpointSlices,
   parsePeerAuthentications,
   parseServices,
-} from '../../kubernetes/objects.ts';
+} from '../../kubectl/objects.ts';
 import type { ClusterResources, ResourceScope } from './cluster-resources.ts';
 import { collectOrReportGap } from './gaps.ts';
 import type { EnsembleKubernetesObjects } from './locate.ts';

@@ -1,13 +1,13 @@
 import { createHash } from 'node:crypto';
 import { chmod, mkdir, readdir, realpath, writeFile } from 'node:fs/promises';
 import { dirname, join, sep } from 'node:path';
-import { parseBoundedJson } from '../../../collectors/bounded.ts';
-import { quote, UsageError } from '../../../config/usage-error.ts';
-import type { Profile } from '../../../model/profile.ts';
-import { getErrorCode, getErrorMessage } from '../../../util/pure/errors.ts';
-import { readBytes } from '../../../util/regular-file.ts';
-import { sanitizeLine } from '../../../util/terminal.ts';
-import { maskUrlPasswords } from '../../../util/url-passwords.ts';
+import { quote, UsageError } from '../../../common/input/usage-error.ts';
+import { parseBoundedJson } from '../../../common/io/bounded.ts';
+import type { Profile } from '../../../common/model/profile.ts';
+import { getErrorCode, getErrorMessage } from '../../../common/util/pure/errors.ts';
+import { readBytes } from '../../../common/util/regular-file.ts';
+import { sanitizeLine } from '../../../common/util/terminal.ts';
+import { maskUrlPasswords } from '../../../common/util/url-passwords.ts';
 import {
   type CollectedEnsembleData,
   type PodProcSnapshot,

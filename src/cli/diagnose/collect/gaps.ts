@@ -1,5 +1,5 @@
-import { getErrorMessage } from '../../../util/pure/errors.ts';
-import { sanitizeLine } from '../../../util/terminal.ts';
+import { getErrorMessage } from '../../../common/util/pure/errors.ts';
+import { sanitizeLine } from '../../../common/util/terminal.ts';
 
 /** Receives one message for each piece of data that could not be collected. */
 export type GapReporter = (message: string) => void;

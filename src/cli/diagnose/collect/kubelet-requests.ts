@@ -3,9 +3,9 @@
  * 50 s, while every exec, port-forward, proxy and log request to them hangs until its own timeout.
  */
 import { setMaxListeners } from 'node:events';
-import { sanitizeLine } from '../../../util/terminal.ts';
-import type { Kubectl, KubectlResult } from '../../kubernetes/kubectl.ts';
-import type { PodObject } from '../../kubernetes/objects.ts';
+import { sanitizeLine } from '../../../common/util/terminal.ts';
+import type { Kubectl, KubectlResult } from '../../kubectl/kubectl.ts';
+import type { PodObject } from '../../kubectl/objects.ts';
 
 /** The times for which a kubelet may leave all requests unanswered. */
 export interface KubeletTimeouts {

@@ -1,7 +1,7 @@
-import { UsageError } from '../../../config/usage-error.ts';
-import { compareNames } from '../../../model/member-names.ts';
-import { formatNamespaceFlag, quoteShellArgument } from '../../../util/pure/shell.ts';
-import { getObjects, type Kubectl, type KubectlGetFailure } from '../../kubernetes/kubectl.ts';
+import { UsageError } from '../../../common/input/usage-error.ts';
+import { compareNames } from '../../../common/model/member-names.ts';
+import { formatNamespaceFlag, quoteShellArgument } from '../../../common/util/pure/shell.ts';
+import { getObjects, type Kubectl, type KubectlGetFailure } from '../../kubectl/kubectl.ts';
 import {
   type ConfigMapObject,
   type PodObject,
@@ -10,14 +10,14 @@ import {
   parsePods,
   parseStatefulSetObjects,
   type StatefulSetObject,
-} from '../../kubernetes/objects.ts';
-import { getOwningStatefulSet, listConfigMapNames } from '../../kubernetes/pods.ts';
+} from '../../kubectl/objects.ts';
+import { getOwningStatefulSet, listConfigMapNames } from '../../kubectl/pods.ts';
 import {
   findOperatorResource,
   isPodOutdated,
   listMembersWithoutPod,
-} from '../../kubernetes/stateful-set.ts';
-import { selectUsedConfigMaps } from '../../kubernetes/used-config-maps.ts';
+} from '../../kubectl/stateful-set.ts';
+import { selectUsedConfigMaps } from '../../kubectl/used-config-maps.ts';
 import { type DiagnoseTarget, formatTarget } from '../request.ts';
 import type { EnsembleSize } from './collection.ts';
 

@@ -1,7 +1,7 @@
 import * as z from 'zod';
-import { printableLinesSchema } from '../../../model/evidence-schema.ts';
-import { logSignatureSchema } from '../../../model/log-schema.ts';
-import { LOGGED_MEMBERSHIP_STATES } from '../../logs/scanner.ts';
+import { printableLinesSchema } from '../../../common/model/evidence-schema.ts';
+import { logSignatureSchema } from '../../../common/model/log-schema.ts';
+import { LOGGED_MEMBERSHIP_STATES } from '../logs/scanner.ts';
 
 /**
  * The result of searching a server's log for known errors. `lines` holds the matching log lines.

@@ -1,11 +1,7 @@
 /** Says what to do about a status that cannot be read, without advising an option that the user has given. */
-import type { Profile } from '../../../model/profile.ts';
-import type { ServerStatus } from '../../../model/server-status.ts';
-import {
-  describeAccess,
-  describeLogin,
-  suggestNamingPassword,
-} from '../../kubernetes/pod-login.ts';
+import type { Profile } from '../../../common/model/profile.ts';
+import type { ServerStatus } from '../../../common/model/server-status.ts';
+import { describeAccess, describeLogin, suggestNamingPassword } from '../../kubectl/pod-login.ts';
 import type { DetectionOverrides } from '../request.ts';
 
 export const CLIENT_CONFIG_FLAG = '--server-client-config';

@@ -7,10 +7,10 @@ import {
   type HttpClientConfig,
   listAuthorizations,
   readBasicCredentials,
-} from '../../../collectors/client-connection.ts';
-import { tryParseJson } from '../../../util/pure/json-fields.ts';
-import { MASK } from '../../../util/url-passwords.ts';
-import type { Kubectl } from '../../kubernetes/kubectl.ts';
+} from '../../../common/io/client-connection.ts';
+import { tryParseJson } from '../../../common/util/pure/json-fields.ts';
+import { MASK } from '../../../common/util/url-passwords.ts';
+import type { Kubectl } from '../../kubectl/kubectl.ts';
 
 /** Matches the `message` of an event, a condition or a container's state in kubectl's JSON. */
 const MESSAGE_FIELD = /(?<=(?<!\\)"message": ?)"[^"\\]*(?:\\.[^"\\]*)*"/g;

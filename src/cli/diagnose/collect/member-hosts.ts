@@ -1,7 +1,7 @@
 /** Finds the evidence that the members know each other by host names, and not only by addresses. */
 import { isIP } from 'node:net';
-import { isQuorumProbeContainer } from '../../kubernetes/pods.ts';
-import { readServerSettings } from '../../kubernetes/server-settings.ts';
+import { isQuorumProbeContainer } from '../../kubectl/pods.ts';
+import { readServerSettings } from '../../kubectl/server-settings.ts';
 import type { CollectedEnsembleData } from './collection.ts';
 import type { EnsembleKubernetesObjects } from './locate.ts';
 

@@ -1,8 +1,8 @@
-import { compareNames, getFirstDnsLabel } from '../../../model/member-names.ts';
-import type { Profile } from '../../../model/profile.ts';
-import type { ServerMember } from '../../../model/server-status.ts';
-import { groupVoterWeights, type VoteWeights } from '../../../model/vote-weights.ts';
-import { findMostFrequent } from '../../../util/pure/collections.ts';
+import { compareNames, getFirstDnsLabel } from '../../../common/model/member-names.ts';
+import type { Profile } from '../../../common/model/profile.ts';
+import type { ServerMember } from '../../../common/model/server-status.ts';
+import { groupVoterWeights, type VoteWeights } from '../../../common/model/vote-weights.ts';
+import { findMostFrequent } from '../../../common/util/pure/collections.ts';
 import type { CollectedPod } from './collection.ts';
 
 /** One member's view of the membership, with host names translated to pod names. */

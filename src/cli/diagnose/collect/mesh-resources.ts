@@ -1,20 +1,20 @@
 /** Lists the resources that shape the members' traffic in an Istio mesh. */
 
-import type { MeshKind } from '../../../model/link.ts';
-import { sanitizeLine } from '../../../util/terminal.ts';
+import type { MeshKind } from '../../../common/model/link.ts';
+import { sanitizeLine } from '../../../common/util/terminal.ts';
 import {
   type MeshIdentity,
   parseAuthorizationPolicies,
-} from '../../kubernetes/authorization-policies.ts';
-import { getObjects, type Kubectl, type KubectlGetFailure } from '../../kubernetes/kubectl.ts';
+} from '../../kubectl/authorization-policies.ts';
+import { getObjects, type Kubectl, type KubectlGetFailure } from '../../kubectl/kubectl.ts';
 import {
   AMBIENT_REDIRECTION_ANNOTATION,
   hasIstioProxy,
   isAmbientPod,
-} from '../../kubernetes/mesh-redirection.ts';
-import { parseConfigMaps, parseNamespaces } from '../../kubernetes/objects.ts';
-import { parseConfigFile } from '../../kubernetes/settings/config-file.ts';
-import { mayApplyToPod, parseTrafficResources } from '../../kubernetes/traffic-resources.ts';
+} from '../../kubectl/mesh-redirection.ts';
+import { parseConfigMaps, parseNamespaces } from '../../kubectl/objects.ts';
+import { parseConfigFile } from '../../kubectl/settings/config-file.ts';
+import { mayApplyToPod, parseTrafficResources } from '../../kubectl/traffic-resources.ts';
 import { checkAmbientPolicies, DEFAULT_MESH_IDENTITY, listNames } from './ambient-policies.ts';
 import type { ListedNetworkPolicies } from './closed-ports.ts';
 import type { MeshResources } from './collection.ts';

@@ -1,6 +1,6 @@
-import { sanitizeLine } from '../../../util/terminal.ts';
-import { getObjects, type Kubectl } from '../../kubernetes/kubectl.ts';
-import { type PodObject, parseNodes } from '../../kubernetes/objects.ts';
+import { sanitizeLine } from '../../../common/util/terminal.ts';
+import { getObjects, type Kubectl } from '../../kubectl/kubectl.ts';
+import { type PodObject, parseNodes } from '../../kubectl/objects.ts';
 
 const ZONE_LABEL = 'topology.kubernetes.io/zone';
 

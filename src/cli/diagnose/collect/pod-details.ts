@@ -1,27 +1,27 @@
-import { listDataServerPorts } from '../../../collectors/server/stop-requirements.ts';
-import { listClientPorts, type Profile } from '../../../model/profile.ts';
-import { quoteUntrustedLine } from '../../../util/secrets.ts';
-import { sanitizeLine } from '../../../util/terminal.ts';
-import { listSecretNames } from '../../kubernetes/key-references.ts';
-import type { ContainerObject, PodObject } from '../../kubernetes/objects.ts';
+import { listDataServerPorts } from '../../../agent/evidence/server/stop-requirements.ts';
+import { listClientPorts, type Profile } from '../../../common/model/profile.ts';
+import { quoteUntrustedLine } from '../../../common/util/secrets.ts';
+import { sanitizeLine } from '../../../common/util/terminal.ts';
+import { listSecretNames } from '../../kubectl/key-references.ts';
+import type { ContainerObject, PodObject } from '../../kubectl/objects.ts';
 import {
   isQuorumProbeContainer,
   listConfigMapNames,
   listLongRunningContainers,
   summarizeContainer,
-} from '../../kubernetes/pods.ts';
-import { readServerSettings } from '../../kubernetes/server-settings.ts';
-import { REVISION_LABEL } from '../../kubernetes/stateful-set.ts';
+} from '../../kubectl/pods.ts';
+import { readServerSettings } from '../../kubectl/server-settings.ts';
+import { REVISION_LABEL } from '../../kubectl/stateful-set.ts';
 import {
   ADMIN_PORT_BY_MESH_CONTAINER,
   isContainerRunningDataServer,
   isContainerRunningSystem,
-} from '../../profiles/containers.ts';
+} from '../../shared/containers.ts';
 import {
   declaresQuorumTls,
   readDeclaredVoters,
   readDeclaredWeights,
-} from '../../profiles/from-settings.ts';
+} from '../../shared/from-settings.ts';
 import { findAdmittedSidecar, measureSidecarRequests } from './admitted-sidecar.ts';
 import type {
   CollectedPod,

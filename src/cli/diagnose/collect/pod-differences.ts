@@ -1,7 +1,7 @@
 /** Compares running pods, whose specs also contain fields that no template has. */
 
-import type { ContainerObject, PodObject } from '../../kubernetes/objects.ts';
-import { ADMIN_PORT_BY_MESH_CONTAINER } from '../../profiles/containers.ts';
+import type { ContainerObject, PodObject } from '../../kubectl/objects.ts';
+import { ADMIN_PORT_BY_MESH_CONTAINER } from '../../shared/containers.ts';
 import { listSpecDifferences, type PodTemplate } from './spec-differences.ts';
 
 /** The names of the containers and volumes that Kubernetes or a service mesh adds. */

@@ -1,7 +1,7 @@
-import { quoteUntrustedLine } from '../../../util/secrets.ts';
-import { listClaimNames } from '../../kubernetes/claims.ts';
-import { getObjects, type Kubectl } from '../../kubernetes/kubectl.ts';
-import { type PodObject, parseEvents } from '../../kubernetes/objects.ts';
+import { quoteUntrustedLine } from '../../../common/util/secrets.ts';
+import { listClaimNames } from '../../kubectl/claims.ts';
+import { getObjects, type Kubectl } from '../../kubectl/kubectl.ts';
+import { type PodObject, parseEvents } from '../../kubectl/objects.ts';
 import type { EnsembleKubernetesObjects } from './locate.ts';
 
 export interface EvidenceReader {

@@ -3,11 +3,11 @@
  * starts, so a ConfigMap can name other ports than those that a running pod uses.
  */
 
-import { findAdminServer } from '../../../collectors/server/hosts.ts';
-import { portOverrideOptionType } from '../../../config/values.ts';
-import type { PortSpec, Profile } from '../../../model/profile.ts';
-import { isLoopback, isWildcard, type SocketTable } from '../../../model/socket.ts';
-import { overridePorts, PROFILES } from '../../../profiles/index.ts';
+import { portOverrideOptionType } from '../../../common/input/values.ts';
+import type { PortSpec, Profile } from '../../../common/model/profile.ts';
+import { isLoopback, isWildcard, type SocketTable } from '../../../common/model/socket.ts';
+import { overridePorts, PROFILES } from '../../../systems/index.ts';
+import { findAdminServer } from '../../../systems/shared/status/hosts.ts';
 import type { DetectionOverrides } from '../request.ts';
 import type { CollectedPod, DetectedProfile, PodProcSnapshot } from './collection.ts';
 import { parseSocketTable } from './read-pod.ts';

@@ -1,6 +1,6 @@
-import type { EnvoyPortConfig, EnvoyResponse } from '../../../model/evidence.ts';
-import { findProxyBypass } from '../../kubernetes/mesh-redirection.ts';
-import type { PodObject } from '../../kubernetes/objects.ts';
+import type { EnvoyPortConfig, EnvoyResponse } from '../../../common/model/evidence.ts';
+import { findProxyBypass } from '../../kubectl/mesh-redirection.ts';
+import type { PodObject } from '../../kubectl/objects.ts';
 
 /**
  * Removes the proxy's settings for the traffic that never reaches it. The proxy has such settings

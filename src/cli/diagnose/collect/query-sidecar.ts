@@ -1,10 +1,14 @@
-import { type HttpGetResult, sendHttpGetWithLimits } from '../../../collectors/bounded-get.ts';
-import type { HttpClientConfig } from '../../../collectors/client-connection.ts';
-import { PEER_REQUEST_LIMITS, queryPeer, toPeerResponse } from '../../../collectors/peers.ts';
-import type { MemberReport, PeerResponse } from '../../../model/evidence.ts';
-import { getField, tryParseJson } from '../../../util/pure/json-fields.ts';
-import { DEFAULT_KUBECTL_LIMITS, type Kubectl } from '../../kubernetes/kubectl.ts';
-import type { PodObject } from '../../kubernetes/objects.ts';
+import {
+  PEER_REQUEST_LIMITS,
+  queryPeer,
+  toPeerResponse,
+} from '../../../agent/evidence/peers/peers.ts';
+import { type HttpGetResult, sendHttpGetWithLimits } from '../../../common/io/bounded-get.ts';
+import type { HttpClientConfig } from '../../../common/io/client-connection.ts';
+import type { MemberReport, PeerResponse } from '../../../common/model/evidence.ts';
+import { getField, tryParseJson } from '../../../common/util/pure/json-fields.ts';
+import { DEFAULT_KUBECTL_LIMITS, type Kubectl } from '../../kubectl/kubectl.ts';
+import type { PodObject } from '../../kubectl/objects.ts';
 import { type ReportedFinding, reportedFindingsSchema } from './sidecar-findings.ts';
 import { readLastHealthyStart, readSidecarState, type SidecarState } from './sidecar-state.ts';
 
@@ -47,7 +51,7 @@ export async function sendWithTlsFallback<Response extends { kind: string } | un
   send: (client?: HttpClientConfig) => Promise<Response>,
 ): Promise<{ readonly response: Response; readonly usesTls: boolean }> {
   const plain = await send();
-  // A sidecar that uses TLS responds to plain HTTP with status 400 (`http/tls.ts`).
+  // A sidecar that uses TLS responds to plain HTTP with status 400 (`agent/http/tls.ts`).
   const usesTls = plain?.kind === 'http-error' && 'status' in plain && plain.status === 400;
   return { response: usesTls ? await send(UNVERIFIED_TLS) : plain, usesTls };
 }
@@ -88,7 +92,7 @@ export async function fetchSidecarReport(
   if (response.kind === 'http-error' && [401, 403].includes(response.status))
     return `the quorum-probe sidecar requires a password (${reason})`;
   // A sidecar that requires client certificates disconnects a client without one after the TLS
-  // handshake (`http/tls.ts`).
+  // handshake (`agent/http/tls.ts`).
   const isRejected = usesTls && (response.kind === 'reset' || response.kind === 'invalid');
   return isRejected
     ? `the quorum-probe sidecar requires a client certificate (${reason})`

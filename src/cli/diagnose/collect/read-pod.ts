@@ -1,17 +1,17 @@
 import { randomBytes } from 'node:crypto';
-import type { SocketTable } from '../../../model/socket.ts';
-import { createProcNetTcpParser } from '../../../sockets/proc.ts';
-import type { WatchedPorts } from '../../../sockets/table.ts';
-import { sanitizeLine } from '../../../util/terminal.ts';
+import { createProcNetTcpParser } from '../../../agent/sockets/proc.ts';
+import type { WatchedPorts } from '../../../agent/sockets/table.ts';
+import type { SocketTable } from '../../../common/model/socket.ts';
+import { sanitizeLine } from '../../../common/util/terminal.ts';
 import {
   DEFAULT_KUBECTL_LIMITS,
   getObjects,
   type Kubectl,
   type KubectlFailure,
   type KubectlResult,
-} from '../../kubernetes/kubectl.ts';
-import { type PodObject, parsePods } from '../../kubernetes/objects.ts';
-import { isQuorumProbeContainer, listLongRunningContainers } from '../../kubernetes/pods.ts';
+} from '../../kubectl/kubectl.ts';
+import { type PodObject, parsePods } from '../../kubectl/objects.ts';
+import { isQuorumProbeContainer, listLongRunningContainers } from '../../kubectl/pods.ts';
 import { type PodProcSnapshot, PROC_FILES, type ProcFile } from './collection.ts';
 import type { KubeletRequests, KubeletTimeouts } from './kubelet-requests.ts';
 import { summarizePodStatus } from './pod-details.ts';

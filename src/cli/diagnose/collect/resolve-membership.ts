@@ -1,6 +1,6 @@
-import { quote, UsageError } from '../../../config/usage-error.ts';
-import type { Profile } from '../../../model/profile.ts';
-import type { Ensemble } from '../../../model/settings.ts';
+import { quote, UsageError } from '../../../common/input/usage-error.ts';
+import type { Profile } from '../../../common/model/profile.ts';
+import type { Ensemble } from '../../../common/model/settings.ts';
 import type { DetectionOverrides } from '../request.ts';
 import { type CollectedEnsembleData, type CollectedPod, isSizeOverridden } from './collection.ts';
 import { type MemberList, resolveMemberLists } from './member-lists.ts';

@@ -1,7 +1,7 @@
 /** Collects the evidence that tells a fault of DNS itself from a wrong name. */
 import * as z from 'zod';
-import { DEFAULT_KUBECTL_LIMITS, getObjects, type Kubectl } from '../../kubernetes/kubectl.ts';
-import { type PodObject, parseEndpointSlices } from '../../kubernetes/objects.ts';
+import { DEFAULT_KUBECTL_LIMITS, getObjects, type Kubectl } from '../../kubectl/kubectl.ts';
+import { type PodObject, parseEndpointSlices } from '../../kubectl/objects.ts';
 import type { PodFailureDetails } from './collection.ts';
 
 export type ResolverState = NonNullable<PodFailureDetails['resolver']>;

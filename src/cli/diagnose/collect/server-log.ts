@@ -1,10 +1,10 @@
-import { isOutage } from '../../../model/log-schema.ts';
-import type { Profile } from '../../../model/profile.ts';
-import { PatternTimeoutError } from '../../../util/profile-pattern.ts';
-import type { KubectlResult } from '../../kubernetes/kubectl.ts';
-import { createLogAnalyzer, type LogAnalysis } from '../../logs/analyzer.ts';
-import { describeLogLevel } from '../../logs/detect-system.ts';
-import { readLogLines } from '../../logs/lines.ts';
+import { isOutage } from '../../../common/model/log-schema.ts';
+import type { Profile } from '../../../common/model/profile.ts';
+import { PatternTimeoutError } from '../../../common/util/profile-pattern.ts';
+import type { KubectlResult } from '../../kubectl/kubectl.ts';
+import { createLogAnalyzer, type LogAnalysis } from '../logs/analyzer.ts';
+import { describeLogLevel } from '../logs/detect-system.ts';
+import { readLogLines } from '../logs/lines.ts';
 import type { ContainerState } from './collection.ts';
 import { exceedsLimit, isLogMissing, type LogReader, readLog } from './container-log.ts';
 

@@ -1,11 +1,11 @@
 /** Validates the findings in a sidecar's report, which is untrusted and may come from any release. */
 
 import * as z from 'zod';
-import { stepsSchema } from '../../../model/step-schema.ts';
-import type { Immutable } from '../../../model/vocabulary.ts';
-import { SEVERITIES } from '../../../problems/severity.ts';
-import { removeCommands } from '../../../problems/steps.ts';
-import { sanitizeLine } from '../../../util/terminal.ts';
+import { stepsSchema } from '../../../common/model/step-schema.ts';
+import type { Immutable } from '../../../common/model/vocabulary.ts';
+import { SEVERITIES } from '../../../common/problems/severity.ts';
+import { removeCommands } from '../../../common/problems/steps.ts';
+import { sanitizeLine } from '../../../common/util/terminal.ts';
 
 const MAX_FINDINGS = 32;
 const MAX_EVIDENCE_LINES = 16;

@@ -1,8 +1,8 @@
 /** Reads what only a sidecar knows: the outages that page, and the member's past. The input is untrusted. */
 import * as z from 'zod';
-import type { Immutable } from '../../../model/vocabulary.ts';
-import { SERVER_STATES } from '../../../model/vocabulary.ts';
-import { getField, getList } from '../../../util/pure/json-fields.ts';
+import type { Immutable } from '../../../common/model/vocabulary.ts';
+import { SERVER_STATES } from '../../../common/model/vocabulary.ts';
+import { getField, getList } from '../../../common/util/pure/json-fields.ts';
 import { reportedCodeSchema } from './sidecar-findings.ts';
 
 const reason = reportedCodeSchema.optional().catch(undefined);

@@ -1,6 +1,6 @@
 /** Compares two pod templates field by field, without revealing a value that may be a secret. */
 import { isDeepStrictEqual } from 'node:util';
-import { sanitizeLine } from '../../../util/terminal.ts';
+import { sanitizeLine } from '../../../common/util/terminal.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 

@@ -1,5 +1,5 @@
 /** Decides whether a status request timed out because of the server or because of the path to it. */
-import { isReadable } from '../../../model/server-status.ts';
+import { isReadable } from '../../../common/model/server-status.ts';
 import type { CollectedPod, PodProcSnapshot } from './collection.ts';
 import { SERVER_TIMEOUT_MS } from './query-pod.ts';
 import { isUnansweredRead, parseSocketTable } from './read-pod.ts';

@@ -5,16 +5,16 @@
  */
 
 import * as z from 'zod';
-import { upgradeRefusal, upgradeSignature } from '../../../config/upgrade-profile.ts';
-import { printableTextSchema } from '../../../model/evidence-schema.ts';
-import type { Profile } from '../../../model/profile.ts';
-import { serverStatusSchema } from '../../../model/server-status-schema.ts';
-import type { Immutable } from '../../../model/vocabulary.ts';
-import { explainUnreachableSidecars } from '../../../report/findings/peer-sidecars.ts';
-import { joinWithAnd } from '../../../util/pure/lists.ts';
-import { formatStatefulSetTarget, quoteShellArgument } from '../../../util/pure/shell.ts';
-import { ROLLING_UPDATE } from '../../kubernetes/stateful-set.ts';
-import { createLogScanner } from '../../logs/scanner.ts';
+import { upgradeRefusal, upgradeSignature } from '../../../agent/config/upgrade-profile.ts';
+import { explainUnreachableSidecars } from '../../../agent/report/findings/peer-sidecars.ts';
+import { printableTextSchema } from '../../../common/model/evidence-schema.ts';
+import type { Profile } from '../../../common/model/profile.ts';
+import { serverStatusSchema } from '../../../common/model/server-status-schema.ts';
+import type { Immutable } from '../../../common/model/vocabulary.ts';
+import { joinWithAnd } from '../../../common/util/pure/lists.ts';
+import { formatStatefulSetTarget, quoteShellArgument } from '../../../common/util/pure/shell.ts';
+import { ROLLING_UPDATE } from '../../kubectl/stateful-set.ts';
+import { createLogScanner } from '../logs/scanner.ts';
 import type { ChangeHistory } from './change-history.ts';
 import { deriveChangeHistory } from './changes.ts';
 import {

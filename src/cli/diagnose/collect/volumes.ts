@@ -1,5 +1,5 @@
-import { sanitizeLine } from '../../../util/terminal.ts';
-import type { ContainerObject, PodObject } from '../../kubernetes/objects.ts';
+import { sanitizeLine } from '../../../common/util/terminal.ts';
+import type { ContainerObject, PodObject } from '../../kubectl/objects.ts';
 import { MAX_VOLUMES, type PodFailureDetails } from './collection.ts';
 
 type Volume = NonNullable<PodObject['spec']['volumes']>[number];

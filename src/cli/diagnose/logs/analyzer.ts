@@ -1,5 +1,5 @@
-import { isOutage, type LogRules, type LogSignature } from '../../model/log-schema.ts';
-import { quoteUntrustedLine } from '../../util/secrets.ts';
+import { isOutage, type LogRules, type LogSignature } from '../../../common/model/log-schema.ts';
+import { quoteUntrustedLine } from '../../../common/util/secrets.ts';
 import {
   copyLineStart,
   EXCEPTION,

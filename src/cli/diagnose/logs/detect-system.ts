@@ -1,11 +1,11 @@
-import type { Profile } from '../../model/profile.ts';
-import { PROFILES_WITH_LOGS } from '../../profiles/logs/index.ts';
+import type { Profile } from '../../../common/model/profile.ts';
+import { PROFILES_WITH_LOGS } from '../../../systems/logs.ts';
+import { MAX_SEARCHED_CHARS, removeQuotePrefix } from './line-kinds.ts';
 import {
   CLIENT_LIBRARY_LINE,
   LOG_DETECTION_RULES,
   type LogDetectionRule,
-} from '../profiles/log-detection.ts';
-import { MAX_SEARCHED_CHARS, removeQuotePrefix } from './line-kinds.ts';
+} from './log-detection.ts';
 import { createLogScanner } from './scanner.ts';
 
 /** The detector stops after this many matches, because further lines would only cost time. */

@@ -1,4 +1,4 @@
-import { stripEscapeSequences } from '../../util/terminal.ts';
+import { stripEscapeSequences } from '../../../common/util/terminal.ts';
 import {
   classifyField,
   type FieldKind,

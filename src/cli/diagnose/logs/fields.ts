@@ -1,6 +1,6 @@
 /** Interprets the field and column names that log shippers, log stores and logging libraries use. */
 
-import { tryParseJson } from '../../util/pure/json-fields.ts';
+import { tryParseJson } from '../../../common/util/pure/json-fields.ts';
 import { copyText } from './copy-text.ts';
 import type { ReportOmission } from './omissions.ts';
 

@@ -1,7 +1,7 @@
 import { pipeline, Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
-import { sanitizeLine } from '../../util/terminal.ts';
+import { sanitizeLine } from '../../../common/util/terminal.ts';
 import { decodeChunks, splitLines } from './lines.ts';
 
 /** The amount of input from which the format is detected. */

@@ -4,7 +4,7 @@
  * `@streamparser/json` does not fit, because it stops at the first error.
  */
 
-import { tryParseJson } from '../../util/pure/json-fields.ts';
+import { tryParseJson } from '../../../common/util/pure/json-fields.ts';
 import type { TextSplitter } from './lines.ts';
 import { MAX_LINE_LENGTH, type ReportOmission } from './omissions.ts';
 

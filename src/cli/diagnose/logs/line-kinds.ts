@@ -1,5 +1,5 @@
-import { HEALTH_CHECK_NOISE, TEST_CONNECTION_ERROR } from '../../profiles/logs/common.ts';
-import { maskUrlPasswords } from '../../util/url-passwords.ts';
+import { maskUrlPasswords } from '../../../common/util/url-passwords.ts';
+import { HEALTH_CHECK_NOISE, TEST_CONNECTION_ERROR } from '../../../systems/shared/logs/common.ts';
 import { copyText } from './copy-text.ts';
 
 /** The level and the name of an exception are near the start of a line. */

@@ -1,4 +1,4 @@
-import { ROUTINE_WARNING } from '../../profiles/logs/common.ts';
+import { ROUTINE_WARNING } from '../../../systems/shared/logs/common.ts';
 import { findLevel } from './line-kinds.ts';
 import { removeNumbers } from './tail.ts';
 

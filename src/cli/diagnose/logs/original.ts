@@ -3,8 +3,8 @@
  * but it cannot always tell that text from the server's own, and custom patterns may depend on it.
  */
 
-import { tryParseJson } from '../../util/pure/json-fields.ts';
-import { stripEscapeSequences } from '../../util/terminal.ts';
+import { tryParseJson } from '../../../common/util/pure/json-fields.ts';
+import { stripEscapeSequences } from '../../../common/util/terminal.ts';
 
 /** The two forms of a line. A form is empty if the line exists only in the other one. */
 export interface LogLine {

@@ -1,5 +1,5 @@
-import type { Profile } from '../../model/profile.ts';
-import { PROFILES_WITH_LOGS } from '../../profiles/logs/index.ts';
+import type { Profile } from '../../../common/model/profile.ts';
+import { PROFILES_WITH_LOGS } from '../../../systems/logs.ts';
 
 function listLogPatterns({ logs }: Profile): readonly (string | undefined)[] {
   if (logs === undefined) return [];

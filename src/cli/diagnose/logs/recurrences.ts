@@ -1,5 +1,5 @@
 /** Finds a fault that keeps returning, because a log can end between two of its occurrences. */
-import type { LogSignature } from '../../model/log-schema.ts';
+import type { LogSignature } from '../../../common/model/log-schema.ts';
 import { findTimestampMs } from './timestamps.ts';
 
 /** A rollout can interrupt a member twice, if the first leader's successor restarts too. */

@@ -1,5 +1,5 @@
 /** Counts the lines of a signature that a healthy server also logs a few times, or for a short while. */
-import type { LogSignature } from '../../model/log-schema.ts';
+import type { LogSignature } from '../../../common/model/log-schema.ts';
 import { findTimestampMs } from './timestamps.ts';
 
 /** Lines that are further apart belong to separate events. A server can slow its retries to one a minute. */

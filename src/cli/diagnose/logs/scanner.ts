@@ -1,11 +1,11 @@
-import { isOutage, type LogRules, type LogSignature } from '../../model/log-schema.ts';
+import { isOutage, type LogRules, type LogSignature } from '../../../common/model/log-schema.ts';
 import {
   type BacktrackingBudget,
   compileProfilePattern,
   type ProfilePattern,
-} from '../../util/profile-pattern.ts';
-import { maskSecrets } from '../../util/secrets.ts';
-import { sanitizeLine } from '../../util/terminal.ts';
+} from '../../../common/util/profile-pattern.ts';
+import { maskSecrets } from '../../../common/util/secrets.ts';
+import { sanitizeLine } from '../../../common/util/terminal.ts';
 import { copyText } from './copy-text.ts';
 import type { LogLine } from './original.ts';
 import { isBuiltInLogPattern } from './patterns.ts';

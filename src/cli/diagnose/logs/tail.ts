@@ -1,4 +1,4 @@
-import { quoteUntrustedLine } from '../../util/secrets.ts';
+import { quoteUntrustedLine } from '../../../common/util/secrets.ts';
 import { EXCEPTION, EXIT_NOTICE } from './line-kinds.ts';
 
 export const MAX_QUOTE_LENGTH = 280;

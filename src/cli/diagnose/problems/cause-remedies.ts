@@ -3,7 +3,7 @@
  * adds to it, or replaces it, only if its evidence allows a more specific step.
  */
 
-import type { RemedyValues } from '../../problems/remedy.ts';
+import type { RemedyValues } from '../../../common/problems/remedy.ts';
 import {
   addRequirement,
   createStep,
@@ -11,7 +11,7 @@ import {
   type Step,
   type StepAction,
   type Steps,
-} from '../../problems/steps.ts';
+} from '../../../common/problems/steps.ts';
 
 const CHECK_NETWORK = createStep(
   'check',

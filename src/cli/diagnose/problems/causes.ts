@@ -1,7 +1,11 @@
-import { FINDING_CODES } from '../../problems/findings.ts';
-import type { ProblemDefinition, ProblemRole, ProblemTrait } from '../../problems/problem.ts';
+import { FINDING_CODES } from '../../../common/problems/findings.ts';
+import type {
+  ProblemDefinition,
+  ProblemRole,
+  ProblemTrait,
+} from '../../../common/problems/problem.ts';
 
-/** The problems that only `diagnose` finds. `cli/inspection/analyze/ranking.ts` decides their order. */
+/** The problems that only `diagnose` finds. `cli/diagnose/analyze/ranking.ts` decides their order. */
 const CAUSE_CODES: readonly ProblemDefinition[] = [
   {
     code: 'split-brain',

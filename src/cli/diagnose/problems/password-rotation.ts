@@ -1,5 +1,5 @@
-import type { Profile } from '../../model/profile.ts';
-import { createStep, fillInSteps, type Step } from '../../problems/steps.ts';
+import type { Profile } from '../../../common/model/profile.ts';
+import { createStep, fillInSteps, type Step } from '../../../common/problems/steps.ts';
 
 /** The replicas and the Sentinels of these systems log in to the other members with the clients' password. */
 const SYSTEMS_WITH_MEMBER_LOGIN = ['redis-cluster', 'redis-sentinel'];

@@ -1,22 +1,22 @@
-import type { LogSignature } from '../../model/log-schema.ts';
-import type { TroubleshootingAdvice } from '../../model/profile.ts';
-import { FINDING_STEPS } from '../../problems/finding-remedies.ts';
-import type { FindingCode } from '../../problems/findings.ts';
-import { addCopyProtection } from '../../problems/rebuild.ts';
+import { listStaleAddressSteps } from '../../../agent/report/findings/stale-addresses.ts';
+import {
+  readSignatureSteps,
+  type Sentences,
+  splitText,
+  type TextRemedy,
+} from '../../../agent/report/text-remedies.ts';
+import type { LogSignature } from '../../../common/model/log-schema.ts';
+import type { TroubleshootingAdvice } from '../../../common/model/profile.ts';
+import { FINDING_STEPS } from '../../../common/problems/finding-remedies.ts';
+import type { FindingCode } from '../../../common/problems/findings.ts';
+import { addCopyProtection } from '../../../common/problems/rebuild.ts';
 import {
   addRequirement,
   fillInSteps,
   hasAction,
   type StepAction,
   type Steps,
-} from '../../problems/steps.ts';
-import { listStaleAddressSteps } from '../../report/findings/stale-addresses.ts';
-import {
-  readSignatureSteps,
-  type Sentences,
-  splitText,
-  type TextRemedy,
-} from '../../report/text-remedies.ts';
+} from '../../../common/problems/steps.ts';
 import { KEEP_RUNNING_MEMBERS } from './cause-remedies.ts';
 
 /** The findings whose remedy is one step that is a backup, a restart, or a change that a restart must follow. */

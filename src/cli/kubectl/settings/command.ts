@@ -3,7 +3,7 @@
  * because a setting can be anywhere: in an argument, a variable, an `echo` or a here-document. It
  * searches for the names of settings instead, and reads the value that follows each name.
  */
-import type { ServerConfigSetting } from '../../profiles/from-settings.ts';
+import type { ServerConfigSetting } from '../../shared/from-settings.ts';
 import { createSetting, unescapeProperties } from './setting.ts';
 
 /** Matches `name=`, `--name=` and `-Dname=` at the start, or after a space, a quote or a semicolon. */

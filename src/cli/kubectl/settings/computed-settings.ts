@@ -1,7 +1,7 @@
 /** Finds the settings that a script computes. Their text has only pieces of the value that the server gets. */
 
-import { groupBy } from '../../../util/pure/collections.ts';
-import type { ServerConfigSetting } from '../../profiles/from-settings.ts';
+import { groupBy } from '../../../common/util/pure/collections.ts';
+import type { ServerConfigSetting } from '../../shared/from-settings.ts';
 
 /** Each pattern captures a variable that takes several values: `for i in`, `read i`, `i++`, `++i`, `i+=` and `i=$((i + 1))`. */
 const LOOP_VARIABLES = [

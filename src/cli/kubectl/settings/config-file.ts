@@ -1,5 +1,5 @@
 import { parse } from 'yaml';
-import type { ServerConfigSetting } from '../../profiles/from-settings.ts';
+import type { ServerConfigSetting } from '../../shared/from-settings.ts';
 import { parseCommand } from './command.ts';
 import { parseLines } from './lines.ts';
 import { createSetting, unescapeProperties } from './setting.ts';

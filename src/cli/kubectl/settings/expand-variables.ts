@@ -1,4 +1,4 @@
-import type { ServerConfigSetting } from '../../profiles/from-settings.ts';
+import type { ServerConfigSetting } from '../../shared/from-settings.ts';
 
 /** Matches `$NAME`, `$(NAME)`, `${NAME}` and `${NAME:-default}`. */
 const VARIABLE_REFERENCE = /\$(?:(\w+)|\((\w+)\)|\{(\w+)(?::?[-=]([^{}$]*))?\})/g;

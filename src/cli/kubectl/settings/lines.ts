@@ -2,7 +2,7 @@
  * Parses the configuration formats other than YAML and JSON. The text is first rewritten so that each
  * line has one entry or one brace. One loop then reads properties, INI files, blocks in braces and XML.
  */
-import type { ServerConfigSetting } from '../../profiles/from-settings.ts';
+import type { ServerConfigSetting } from '../../shared/from-settings.ts';
 import { createSetting } from './setting.ts';
 
 /** Matches `[section]`. */

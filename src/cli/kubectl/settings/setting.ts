@@ -1,4 +1,4 @@
-import type { ServerConfigSetting } from '../../profiles/from-settings.ts';
+import type { ServerConfigSetting } from '../../shared/from-settings.ts';
 
 /**
  * Creates a setting with a normalized key, so that `CLIENT_PORT`, `--client-port` and Java's

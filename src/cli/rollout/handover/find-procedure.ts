@@ -1,12 +1,12 @@
 /** Moves the role of a primary data server to a replica. Only `rollout` does that, and never the sidecar. */
 
-import { listDataServerPorts } from '../../../collectors/server/stop-requirements.ts';
-import { listStatusPorts, type Profile } from '../../../model/profile.ts';
-import type { HandoverProcedure } from './procedure.ts';
-import { CLUSTER_FAILOVER } from './redis/cluster-failover.ts';
-import { formatClusterFailover } from './redis/cluster-script.ts';
-import { SENTINEL_FAILOVER } from './redis/sentinel-failover.ts';
-import { formatSentinelFailover } from './redis/sentinel-script.ts';
+import { listDataServerPorts } from '../../../agent/evidence/server/stop-requirements.ts';
+import { listStatusPorts, type Profile } from '../../../common/model/profile.ts';
+import { CLUSTER_FAILOVER } from '../../../systems/redis-cluster/failover/failover.ts';
+import { formatClusterFailover } from '../../../systems/redis-cluster/failover/script.ts';
+import { SENTINEL_FAILOVER } from '../../../systems/redis-sentinel/failover/failover.ts';
+import { formatSentinelFailover } from '../../../systems/redis-sentinel/failover/script.ts';
+import type { HandoverProcedure } from '../../../systems/shared/failover.ts';
 
 /** Returns null if the system has no primaries to move. */
 export function findHandoverProcedure(

@@ -1,6 +1,7 @@
 /** Decides what the obstacles of a handover mean for a rollout. */
+
+import { type HandoverObstacle, isLasting } from '../../../systems/shared/failover.ts';
 import type { Refusal } from '../refusals.ts';
-import { type HandoverObstacle, isLasting } from './procedure.ts';
 
 /** Without `--failover`, a person moves the role, and may use another login or another procedure. */
 export function findBlockingObstacle(

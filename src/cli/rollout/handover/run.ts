@@ -1,21 +1,21 @@
 /** Carries out a handover through kubectl, or writes the command with which a person can. */
-import { SERVER_REQUEST_LIMITS } from '../../../collectors/bounded.ts';
-import { quoteShellArgument } from '../../../util/pure/shell.ts';
-import { findDataContainer } from '../../inspection/collect/pod-details.ts';
-import { SERVER_TIMEOUT_MS } from '../../inspection/collect/query-pod.ts';
-import type { DataCollectionDependencies } from '../../inspection/collect/read-pod.ts';
-import type { EnsembleInspectionResult } from '../../inspection/inspect.ts';
-import { DEFAULT_KUBECTL_LIMITS, type PortForward } from '../../kubernetes/kubectl.ts';
-import type { RolloutSettings } from '../settings.ts';
-import type { Handover } from '../step.ts';
-import { findHandoverProcedure } from './find-procedure.ts';
+import { SERVER_REQUEST_LIMITS } from '../../../common/io/bounded.ts';
+import { quoteShellArgument } from '../../../common/util/pure/shell.ts';
 import type {
   HandoverDependencies,
   HandoverObstacle,
   HandoverOutcome,
   HandoverPods,
   HandoverProcedure,
-} from './procedure.ts';
+} from '../../../systems/shared/failover.ts';
+import { findDataContainer } from '../../diagnose/collect/pod-details.ts';
+import { SERVER_TIMEOUT_MS } from '../../diagnose/collect/query-pod.ts';
+import type { DataCollectionDependencies } from '../../diagnose/collect/read-pod.ts';
+import type { EnsembleInspectionResult } from '../../diagnose/inspect.ts';
+import { DEFAULT_KUBECTL_LIMITS, type PortForward } from '../../kubectl/kubectl.ts';
+import type { RolloutSettings } from '../settings.ts';
+import type { Handover } from '../step.ts';
+import { findHandoverProcedure } from './find-procedure.ts';
 
 /** Writes may be paused while a port-forward is opened again, so this timeout is shorter than the first one. */
 const REOPEN_TIMEOUT_MS = 5_000;

@@ -1,9 +1,9 @@
 /** Finds the rules that can treat the user's dry run differently from the StatefulSet controller's request. */
 import * as z from 'zod';
-import { formatNameList } from '../../../util/pure/lists.ts';
-import { sanitizeLine } from '../../../util/terminal.ts';
-import { getObjects, type Kubectl } from '../../kubernetes/kubectl.ts';
-import type { PodObject } from '../../kubernetes/objects.ts';
+import { formatNameList } from '../../../common/util/pure/lists.ts';
+import { sanitizeLine } from '../../../common/util/terminal.ts';
+import { getObjects, type Kubectl } from '../../kubectl/kubectl.ts';
+import type { PodObject } from '../../kubectl/objects.ts';
 
 const CONSTRAINT_ANNOTATION = 'openshift.io/scc';
 const SUBJECT_ANNOTATION = 'security.openshift.io/validated-scc-subject-type';

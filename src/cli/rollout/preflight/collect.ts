@@ -1,8 +1,8 @@
 /** Reads what decides whether evicted pods can return. Every request is optional, and none changes anything. */
-import type { DataCollectionDependencies } from '../../inspection/collect/read-pod.ts';
-import { DEFAULT_KUBECTL_LIMITS, getObjects, type Kubectl } from '../../kubernetes/kubectl.ts';
-import type { PodObject, StatefulSetObject } from '../../kubernetes/objects.ts';
-import { findSidecarPolicy, type SidecarPolicy } from '../../kubernetes/sidecar-policy.ts';
+import type { DataCollectionDependencies } from '../../diagnose/collect/read-pod.ts';
+import { DEFAULT_KUBECTL_LIMITS, getObjects, type Kubectl } from '../../kubectl/kubectl.ts';
+import type { PodObject, StatefulSetObject } from '../../kubectl/objects.ts';
+import { findSidecarPolicy, type SidecarPolicy } from '../../kubectl/sidecar-policy.ts';
 import { readPodTraits } from '../admitted-traits.ts';
 import { listPoliciesReadingCaller } from './caller.ts';
 import {

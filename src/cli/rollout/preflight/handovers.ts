@@ -1,6 +1,6 @@
 /** Finds what would keep the role of a primary data server from moving. */
-import { detectProfileFromPods } from '../../inspection/collect/detect-profile.ts';
-import type { PodObject } from '../../kubernetes/objects.ts';
+import { detectProfileFromPods } from '../../diagnose/collect/detect-profile.ts';
+import type { PodObject } from '../../kubectl/objects.ts';
 import { isHandoverRequired, planHandover } from '../data-plan.ts';
 import type { Refusal } from '../refusals.ts';
 import { listPodsToReplace, type RolloutPodSelection } from '../selection.ts';

@@ -1,18 +1,18 @@
 /** Asks the API server, with a server-side dry run, whether it would admit a StatefulSet's next pod. */
-import { sanitizeLine } from '../../../util/terminal.ts';
-import type { Kubectl, KubectlResult } from '../../kubernetes/kubectl.ts';
+import { sanitizeLine } from '../../../common/util/terminal.ts';
+import type { Kubectl, KubectlResult } from '../../kubectl/kubectl.ts';
 import {
   type PodObject,
   parseObjectList,
   parsePods,
   type StatefulSetObject,
-} from '../../kubernetes/objects.ts';
+} from '../../kubectl/objects.ts';
 import {
   buildPodLabels,
   listClaimTemplateNames,
   mayReturnWithOldTemplate,
   readOrdinal,
-} from '../../kubernetes/stateful-set.ts';
+} from '../../kubectl/stateful-set.ts';
 import { type ExceededQuota, parseExceededQuota } from './quota.ts';
 
 export type Admission =

@@ -3,11 +3,11 @@
  * the pod. The result only warns, because the scheduler can choose another node or preempt other pods.
  */
 
-import { groupBy } from '../../../util/pure/collections.ts';
-import { joinWithAnd } from '../../../util/pure/lists.ts';
-import { sanitizeLine } from '../../../util/terminal.ts';
-import { getObjects, type Kubectl } from '../../kubernetes/kubectl.ts';
-import { type PodObject, parseNodes, parsePods } from '../../kubernetes/objects.ts';
+import { groupBy } from '../../../common/util/pure/collections.ts';
+import { joinWithAnd } from '../../../common/util/pure/lists.ts';
+import { sanitizeLine } from '../../../common/util/terminal.ts';
+import { getObjects, type Kubectl } from '../../kubectl/kubectl.ts';
+import { type PodObject, parseNodes, parsePods } from '../../kubectl/objects.ts';
 import {
   type Amounts,
   amountsSchema,
@@ -15,7 +15,7 @@ import {
   formatMilliUnits,
   hasPodEnded,
   NODE_RESOURCES,
-} from '../../kubernetes/pod-resources.ts';
+} from '../../kubectl/pod-resources.ts';
 
 type PodSpec = PodObject['spec'];
 

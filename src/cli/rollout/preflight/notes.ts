@@ -1,5 +1,5 @@
 /** Says what the new pods will be like, and at the end whether they are. */
-import { joinWithAnd } from '../../../util/pure/lists.ts';
+import { joinWithAnd } from '../../../common/util/pure/lists.ts';
 import {
   describeDifference,
   describeTraits,

@@ -3,9 +3,12 @@
  * repeats the checks of the new pod before each eviction, and those in `refusals.ts` run before every step.
  */
 
-import { formatPolicyCommand, formatPolicyRemoval } from '../../../problems/policy-command.ts';
+import {
+  formatPolicyCommand,
+  formatPolicyRemoval,
+} from '../../../common/problems/policy-command.ts';
+import type { HandoverObstacle } from '../../../systems/shared/failover.ts';
 import { explainObstacle, findBlockingObstacle } from '../handover/obstacles.ts';
-import type { HandoverObstacle } from '../handover/procedure.ts';
 import { formatRefusalRemedy } from '../refusal-remedies.ts';
 import type { Refusal } from '../refusals.ts';
 import { isAccepted } from '../risks.ts';

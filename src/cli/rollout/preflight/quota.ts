@@ -3,14 +3,14 @@
  * pod to the old ones, whereas a rollout frees each old pod's share and lets every pod grow.
  */
 import * as z from 'zod';
-import type { PodObject } from '../../kubernetes/objects.ts';
+import type { PodObject } from '../../kubectl/objects.ts';
 import {
   type Amounts,
   amountsSchema,
   computeUsageMilliUnits,
   formatMilliUnits,
   hasPodEnded,
-} from '../../kubernetes/pod-resources.ts';
+} from '../../kubectl/pod-resources.ts';
 
 type PodSpec = PodObject['spec'];
 

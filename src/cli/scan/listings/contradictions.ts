@@ -1,5 +1,5 @@
-import type { Socket } from '../../model/socket.ts';
-import { groupBy } from '../../util/pure/collections.ts';
+import type { Socket } from '../../../common/model/socket.ts';
+import { groupBy } from '../../../common/util/pure/collections.ts';
 import type { HostSocketList } from './hosts.ts';
 import type { ServerPortsByPurpose } from './port-groups.ts';
 

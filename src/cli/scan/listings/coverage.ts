@@ -1,5 +1,9 @@
-import type { Profile } from '../../model/profile.ts';
-import type { FullyScannedPorts, Socket, SocketScanCompleteness } from '../../model/socket.ts';
+import type { Profile } from '../../../common/model/profile.ts';
+import type {
+  FullyScannedPorts,
+  Socket,
+  SocketScanCompleteness,
+} from '../../../common/model/socket.ts';
 import { excludePortsWithOmittedSockets, type IncompleteOutputReason } from './contradictions.ts';
 import type { SocketCommandFilters } from './filters.ts';
 import {

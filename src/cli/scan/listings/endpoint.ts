@@ -1,5 +1,5 @@
-import type { Endpoint } from '../../model/socket.ts';
-import { parseAddress } from '../../sockets/printed-address.ts';
+import { parseAddress } from '../../../agent/sockets/printed-address.ts';
+import type { Endpoint } from '../../../common/model/socket.ts';
 import type { SocketToolName } from './formats.ts';
 
 /** A parsed local or remote `ADDRESS:PORT` column of netstat, ss or lsof output. */

@@ -1,4 +1,4 @@
-import type { Endpoint, TcpState } from '../../model/socket.ts';
+import type { Endpoint, TcpState } from '../../../common/model/socket.ts';
 import { compileGrepPatterns, type GrepPatternOptions } from './pattern.ts';
 
 /**

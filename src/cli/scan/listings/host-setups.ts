@@ -3,9 +3,9 @@
  * may be healthy. Examples are Docker port forwarding and several members on one host.
  */
 
-import type { Profile } from '../../model/profile.ts';
-import { isLoopback, type Socket } from '../../model/socket.ts';
-import { groupBy } from '../../util/pure/collections.ts';
+import type { Profile } from '../../../common/model/profile.ts';
+import { isLoopback, type Socket } from '../../../common/model/socket.ts';
+import { groupBy } from '../../../common/util/pure/collections.ts';
 import { findLocalConnectionPorts } from './contradictions.ts';
 import type { ServerPortsByPurpose } from './port-groups.ts';
 

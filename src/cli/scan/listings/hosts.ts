@@ -1,11 +1,11 @@
-import { MESH_REDIRECT_PORTS } from '../../links/mesh.ts';
+import { MESH_REDIRECT_PORTS } from '../../../agent/connections/mesh.ts';
 import {
   type Address,
   formatFourTuple,
   formatReversedFourTuple,
   type Socket,
-} from '../../model/socket.ts';
-import { findMostFrequent } from '../../util/pure/collections.ts';
+} from '../../../common/model/socket.ts';
+import { findMostFrequent } from '../../../common/util/pure/collections.ts';
 import { isSameHost } from './host-names.ts';
 import { hasSocketRows, type SocketCommandOutput } from './section.ts';
 import { type CommandOutputWithFilters, splitCurrentAndObsoleteOutputs } from './selection.ts';

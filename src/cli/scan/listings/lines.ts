@@ -1,5 +1,5 @@
 import { decodeHTMLStrict } from 'entities/decode';
-import { stripEscapeSequences } from '../../util/terminal.ts';
+import { stripEscapeSequences } from '../../../common/util/terminal.ts';
 
 /** The maximum length of a line of pasted text. The rest of a longer line is ignored. */
 const MAX_LINE_CHARS = 65_536;

@@ -1,9 +1,9 @@
-import { MESH_DETECTION_PORTS, MESH_REDIRECT_PORTS } from '../../links/mesh.ts';
-import { isPeerPort, type Profile } from '../../model/profile.ts';
-import type { SocketListingSummary } from '../../model/report.ts';
-import type { SocketScanCompleteness } from '../../model/socket.ts';
-import { findMostFrequent } from '../../util/pure/collections.ts';
-import { joinWithAnd } from '../../util/pure/lists.ts';
+import { MESH_DETECTION_PORTS, MESH_REDIRECT_PORTS } from '../../../agent/connections/mesh.ts';
+import { isPeerPort, type Profile } from '../../../common/model/profile.ts';
+import type { SocketListingSummary } from '../../../common/model/report.ts';
+import type { SocketScanCompleteness } from '../../../common/model/socket.ts';
+import { findMostFrequent } from '../../../common/util/pure/collections.ts';
+import { joinWithAnd } from '../../../common/util/pure/lists.ts';
 import type { IncompleteOutputReason } from './contradictions.ts';
 import type { SocketListCompleteness } from './coverage.ts';
 import { type SocketToolName, SUPPORTED_FORMATS } from './formats.ts';

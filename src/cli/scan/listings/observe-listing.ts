@@ -1,20 +1,20 @@
 import { getHeapStatistics } from 'node:v8';
 import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
-import { getWatchedPorts, summarizeSocketScan } from '../../agent/socket-poller.ts';
-import type { ScanCommandSettings } from '../../config/settings.ts';
-import type { Observation } from '../../model/observation.ts';
-import { EMPTY_NON_SOCKET_HEALTH_INPUTS } from '../../model/observation.ts';
-import type { Profile } from '../../model/profile.ts';
+import type { ScanCommandSettings } from '../../../agent/config/settings.ts';
+import { getWatchedPorts, summarizeSocketScan } from '../../../agent/loop/socket-poller.ts';
+import { parseKernelTcpCounters } from '../../../agent/sockets/counters.ts';
+import type { WatchedPorts } from '../../../agent/sockets/table.ts';
+import { createSocketTableBuilder } from '../../../agent/sockets/table-builder.ts';
+import type { Observation } from '../../../common/model/observation.ts';
+import { EMPTY_NON_SOCKET_HEALTH_INPUTS } from '../../../common/model/observation.ts';
+import type { Profile } from '../../../common/model/profile.ts';
 import {
   isLoopback,
   isMeshProxySourceAddress,
   type Socket,
   type SocketScanCompleteness,
   type SocketTable,
-} from '../../model/socket.ts';
-import { parseKernelTcpCounters } from '../../sockets/counters.ts';
-import type { WatchedPorts } from '../../sockets/table.ts';
-import { createSocketTableBuilder } from '../../sockets/table-builder.ts';
+} from '../../../common/model/socket.ts';
 import { assessSocketListCompleteness } from './coverage.ts';
 import { explainUnsupportedInput } from './formats.ts';
 import { isOwnedByPortForwarder } from './host-setups.ts';

@@ -1,5 +1,9 @@
-import { getConnectionsPerMemberPair, isPeerPort, type Profile } from '../../model/profile.ts';
-import type { Socket } from '../../model/socket.ts';
+import {
+  getConnectionsPerMemberPair,
+  isPeerPort,
+  type Profile,
+} from '../../../common/model/profile.ts';
+import type { Socket } from '../../../common/model/socket.ts';
 
 export type ServerPortsByPurpose = ReturnType<typeof groupServerPortsByPurpose>;
 

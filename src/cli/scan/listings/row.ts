@@ -1,3 +1,4 @@
+import type { SocketLineParseError } from '../../../agent/sockets/proc-row.ts';
 import {
   type Endpoint,
   type Owner,
@@ -5,8 +6,7 @@ import {
   type SocketTimer,
   TCP_STATES,
   type TcpState,
-} from '../../model/socket.ts';
-import type { SocketLineParseError } from '../../sockets/proc-row.ts';
+} from '../../../common/model/socket.ts';
 import { type EndpointParseError, parseEndpoint } from './endpoint.ts';
 import type { SocketToolName } from './formats.ts';
 

@@ -1,9 +1,9 @@
-import type { TcpState } from '../../model/socket.ts';
 import {
   parseProcSocketLine,
   parseSocketPortsAndState,
   type SocketPortsAndState,
-} from '../../sockets/proc-row.ts';
+} from '../../../agent/sockets/proc-row.ts';
+import type { TcpState } from '../../../common/model/socket.ts';
 import { hasDottedPort } from './endpoint.ts';
 import type { SocketToolName } from './formats.ts';
 import {

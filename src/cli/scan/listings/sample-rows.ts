@@ -1,4 +1,4 @@
-import type { Endpoint } from '../../model/socket.ts';
+import type { Endpoint } from '../../../common/model/socket.ts';
 import type { SocketOutputLine } from './filters.ts';
 import type { SocketToolName } from './formats.ts';
 

@@ -1,4 +1,4 @@
-import type { Socket } from '../../model/socket.ts';
+import type { Socket } from '../../../common/model/socket.ts';
 import type { SocketToolCommand } from './command.ts';
 import type { SocketToolName } from './formats.ts';
 import type { RowParseError } from './row.ts';

@@ -1,4 +1,4 @@
-import { TCP_STATES, type TcpState } from '../../model/socket.ts';
+import { TCP_STATES, type TcpState } from '../../../common/model/socket.ts';
 import { parsePort } from './endpoint.ts';
 import type { SocketCommandFilters, SocketLineFilter } from './filters.ts';
 import { parseTcpStateName } from './row.ts';

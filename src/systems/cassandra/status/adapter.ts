@@ -1,11 +1,11 @@
 import ipaddr from 'ipaddr.js';
-import { createServerStatus, type ServerStatus } from '../../model/server-status.ts';
-import type { ServerResponse, ServerStatusAdapter } from '../server/adapter.ts';
+import { createServerStatus, type ServerStatus } from '../../../common/model/server-status.ts';
+import type { ServerResponse, ServerStatusAdapter } from '../../shared/status/adapter.ts';
 import {
   convertErrorToServerStatus,
   isSameServerTarget,
   type ServerTarget,
-} from '../server/connection.ts';
+} from '../../shared/status/connection.ts';
 import {
   deriveNodeStatus,
   type GossipEntry,

@@ -3,9 +3,9 @@
  * up, so a node counts as up only while its heartbeat advances between readings.
  */
 
-import { createServerStatus, type ServerStatus } from '../../model/server-status.ts';
-import { MAX_SERVER_MEMBERS } from '../../model/vocabulary.ts';
-import { formatNameList } from '../../util/pure/lists.ts';
+import { createServerStatus, type ServerStatus } from '../../../common/model/server-status.ts';
+import { MAX_SERVER_MEMBERS } from '../../../common/model/vocabulary.ts';
+import { formatNameList } from '../../../common/util/pure/lists.ts';
 
 /** One row of `system_views.gossip_info`. */
 export interface GossipEntry {

@@ -1,6 +1,7 @@
 /** Reads from the replication factors whether the users' keyspaces have a second copy. */
-import type { Redundancy } from '../../model/server-status.ts';
-import { parseBoundedJson } from '../bounded.ts';
+
+import { parseBoundedJson } from '../../../common/io/bounded.ts';
+import type { Redundancy } from '../../../common/model/server-status.ts';
 import { encodeQuery, type Row } from './protocol.ts';
 
 /** Every role may read the schema, and the node answers from its own copy. */

@@ -1,5 +1,9 @@
 /** The parts of Cassandra's native protocol, version 4, that a status request needs (`native_protocol_v4.spec`). */
-import { createResponseTooLargeError, prefixLength, RequestError } from '../server/connection.ts';
+import {
+  createResponseTooLargeError,
+  prefixLength,
+  RequestError,
+} from '../../shared/status/connection.ts';
 
 const VERSION = { request: 0x04, response: 0x84 };
 const HEADER_BYTES = 9;

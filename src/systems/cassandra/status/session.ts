@@ -1,14 +1,15 @@
 /** Opens a session with a Cassandra node, logs in if the node requires it, and runs queries. */
-import { createServerStatus, type ServerStatus } from '../../model/server-status.ts';
-import { SERVER_LOGIN_TIMEOUT_MS } from '../bounded.ts';
-import { readBasicCredentials } from '../client-connection.ts';
+
+import { SERVER_LOGIN_TIMEOUT_MS } from '../../../common/io/bounded.ts';
+import { readBasicCredentials } from '../../../common/io/client-connection.ts';
+import { createServerStatus, type ServerStatus } from '../../../common/model/server-status.ts';
 import {
   type Connection,
   openConnection,
   type ServerTarget,
   startRequestTimeout,
   toRequestError,
-} from '../server/connection.ts';
+} from '../../shared/status/connection.ts';
 import { explainError } from './errors.ts';
 import {
   type CassandraResponse,

@@ -1,5 +1,5 @@
-import { createServerStatus, type ServerStatus } from '../../model/server-status.ts';
-import type { ServerStatusAdapter } from '../server/adapter.ts';
+import { createServerStatus, type ServerStatus } from '../../../common/model/server-status.ts';
+import type { ServerStatusAdapter } from '../../shared/status/adapter.ts';
 import {
   type Connection,
   convertErrorToServerStatus,
@@ -7,7 +7,7 @@ import {
   openConnection,
   type ServerTarget,
   toRequestError,
-} from '../server/connection.ts';
+} from '../../shared/status/connection.ts';
 import {
   API_KEYS,
   API_VERSIONS_REQUEST,

@@ -2,8 +2,8 @@
  * Encodes and parses the three requests of Kafka's wire protocol that show a controller's status.
  * See https://kafka.apache.org/protocol.
  */
-import { RequestError } from '../server/connection.ts';
-import { extractHost } from '../server/hosts.ts';
+import { RequestError } from '../../shared/status/connection.ts';
+import { extractHost } from '../../shared/status/hosts.ts';
 
 export const API_KEYS = { produce: 0, apiVersions: 18, describeQuorum: 55, describeCluster: 60 };
 

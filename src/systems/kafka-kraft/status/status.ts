@@ -2,9 +2,9 @@ import {
   createServerStatus,
   type ServerMember,
   type ServerStatus,
-} from '../../model/server-status.ts';
-import { isLoopback } from '../../model/socket.ts';
-import { MAX_SERVER_MEMBERS } from '../../model/vocabulary.ts';
+} from '../../../common/model/server-status.ts';
+import { isLoopback } from '../../../common/model/socket.ts';
+import { MAX_SERVER_MEMBERS } from '../../../common/model/vocabulary.ts';
 import type {
   ClusterDescription,
   Controller,

@@ -1,8 +1,7 @@
 /** Moves the role of a master in Redis Cluster, which itself pauses its clients until the replica has all writes. */
-import { readInfoField } from '../../../../collectors/redis/resp.ts';
-import type { HandoverOutcome } from '../procedure.ts';
-import { CLUSTER_PRECONDITIONS, readClusterContext } from './cluster-preconditions.ts';
-import { guardFailover } from './preconditions.ts';
+
+import type { HandoverOutcome } from '../../shared/failover.ts';
+import { guardFailover } from '../../shared/redis/failover/preconditions.ts';
 import {
   CATCH_UP_MS,
   convertToFailure,
@@ -11,7 +10,9 @@ import {
   PROMOTION_MS,
   type Session,
   waitFor,
-} from './session.ts';
+} from '../../shared/redis/failover/session.ts';
+import { readInfoField } from '../../shared/redis/status/resp.ts';
+import { CLUSTER_PRECONDITIONS, readClusterContext } from './preconditions.ts';
 
 export const CLUSTER_FAILOVER = guardFailover({
   read: readClusterContext,

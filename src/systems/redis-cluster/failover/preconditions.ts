@@ -1,9 +1,21 @@
 /** The conditions under which `CLUSTER FAILOVER` finishes without harm (https://valkey.io/commands/cluster-failover). */
-import { type ClusterNode, parseNode } from '../../../../collectors/redis/cluster-nodes.ts';
-import { readInfoField } from '../../../../collectors/redis/resp.ts';
-import type { HandoverObstacle } from '../procedure.ts';
-import { askEach, checkPermission, checkWritability, INVALID_ARGUMENT } from './preconditions.ts';
-import { CATCH_UP_MS, explainReply, type Reply, type Session, waitFor } from './session.ts';
+
+import type { HandoverObstacle } from '../../shared/failover.ts';
+import {
+  askEach,
+  checkPermission,
+  checkWritability,
+  INVALID_ARGUMENT,
+} from '../../shared/redis/failover/preconditions.ts';
+import {
+  CATCH_UP_MS,
+  explainReply,
+  type Reply,
+  type Session,
+  waitFor,
+} from '../../shared/redis/failover/session.ts';
+import { readInfoField } from '../../shared/redis/status/resp.ts';
+import { type ClusterNode, parseNode } from '../status/cluster-nodes.ts';
 
 export const OPEN_SLOT_REMEDY =
   'let the resharding finish, or close the slot with redis-cli --cluster fix';

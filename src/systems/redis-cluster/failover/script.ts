@@ -1,8 +1,8 @@
 /** Writes the failover of Redis Cluster as a script that runs in the replica's container. */
-import type { HandoverScriptInput } from '../procedure.ts';
-import { type CLUSTER_PRECONDITIONS, OPEN_SLOT_REMEDY } from './cluster-preconditions.ts';
-import { formatPrologue } from './script.ts';
-import { CATCH_UP_MS, PROMOTION_MS } from './session.ts';
+import type { HandoverScriptInput } from '../../shared/failover.ts';
+import { formatPrologue } from '../../shared/redis/failover/script.ts';
+import { CATCH_UP_MS, PROMOTION_MS } from '../../shared/redis/failover/session.ts';
+import { type CLUSTER_PRECONDITIONS, OPEN_SLOT_REMEDY } from './preconditions.ts';
 
 export function formatClusterFailover(input: HandoverScriptInput): string[] {
   const checks: Record<keyof typeof CLUSTER_PRECONDITIONS, readonly string[]> = {

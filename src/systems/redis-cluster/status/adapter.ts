@@ -1,12 +1,28 @@
-import { createServerStatus, type ServerStatus } from '../../model/server-status.ts';
-import { parseCount } from '../../util/pure/numbers.ts';
-import { type ServerStatusAdapter, validateReportedMemberList } from '../server/adapter.ts';
-import { toRequestError } from '../server/connection.ts';
+import { createServerStatus, type ServerStatus } from '../../../common/model/server-status.ts';
+import { parseCount } from '../../../common/util/pure/numbers.ts';
 import {
   convertUnexpectedReplyToStatus,
   createStatusClient,
   type RedisCommandSender,
-} from './adapter.ts';
+} from '../../shared/redis/status/adapter.ts';
+import {
+  describeUnreadReplication,
+  parseReplication,
+} from '../../shared/redis/status/replication.ts';
+import type { RedisReply } from '../../shared/redis/status/resp.ts';
+import {
+  createErrorCounter,
+  type ErrorCounter,
+  findWriteRefusal,
+  findWriteRisk,
+  queryDataFolder,
+  queryPersistence,
+} from '../../shared/redis/status/writes.ts';
+import {
+  type ServerStatusAdapter,
+  validateReportedMemberList,
+} from '../../shared/status/adapter.ts';
+import { toRequestError } from '../../shared/status/connection.ts';
 import {
   type ClusterNode,
   describeStopRisk,
@@ -15,16 +31,6 @@ import {
   needsManualFailover,
   parseNode,
 } from './cluster-nodes.ts';
-import { describeUnreadReplication, parseReplication } from './replication.ts';
-import type { RedisReply } from './resp.ts';
-import {
-  createErrorCounter,
-  type ErrorCounter,
-  findWriteRefusal,
-  findWriteRisk,
-  queryDataFolder,
-  queryPersistence,
-} from './writes.ts';
 
 const SLOT_COUNT = 16_384;
 

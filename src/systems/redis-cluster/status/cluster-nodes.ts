@@ -1,9 +1,9 @@
 /** Parses `CLUSTER NODES`, and derives from it whether a node's hash slots have another copy. */
 
-import type { ServerMember } from '../../model/server-status.ts';
-import { parseCount } from '../../util/pure/numbers.ts';
-import { extractHost } from '../server/hosts.ts';
-import { countSyncedReplicas } from './replication.ts';
+import type { ServerMember } from '../../../common/model/server-status.ts';
+import { parseCount } from '../../../common/util/pure/numbers.ts';
+import { countSyncedReplicas } from '../../shared/redis/status/replication.ts';
+import { extractHost } from '../../shared/status/hosts.ts';
 
 /** One line of `CLUSTER NODES`. */
 export interface ClusterNode {

@@ -3,17 +3,23 @@
  * master, which then accepts writes for about ten more seconds and loses them. The master therefore stays paused
  * until it is a replica.
  */
-import { getRedisErrorCode, readMapValue } from '../../../../collectors/redis/resp.ts';
-import type { HandoverObstacle, HandoverOutcome } from '../procedure.ts';
-import { guardFailover } from './preconditions.ts';
+
+import type { HandoverObstacle, HandoverOutcome } from '../../shared/failover.ts';
+import { guardFailover } from '../../shared/redis/failover/preconditions.ts';
+import {
+  convertToFailure,
+  explainReply,
+  PROMOTION_MS,
+  waitFor,
+} from '../../shared/redis/failover/session.ts';
+import { getRedisErrorCode, readMapValue } from '../../shared/redis/status/resp.ts';
 import {
   checkLag,
   findEntry,
   readSentinelContext,
   SENTINEL_PRECONDITIONS,
   type SentinelContext,
-} from './sentinel-preconditions.ts';
-import { convertToFailure, explainReply, PROMOTION_MS, waitFor } from './session.ts';
+} from './preconditions.ts';
 
 /** Redis ends the pause by itself after this time, even if this process has been killed. */
 export const PAUSE_MS = 20_000;

@@ -1,18 +1,11 @@
 /** The conditions under which a failover by Sentinel finishes without harm (https://valkey.io/topics/sentinel). */
 
-import { countSyncedReplicas } from '../../../../collectors/redis/replication.ts';
-import {
-  getRedisErrorCode,
-  isUnknownCommand,
-  readInfoField,
-  readMapValue,
-} from '../../../../collectors/redis/resp.ts';
-import { joinWithAnd } from '../../../../util/pure/lists.ts';
-import { quoteShellArgument } from '../../../../util/pure/shell.ts';
-import { sanitizeLine } from '../../../../util/terminal.ts';
-import { MIN_DOWN_AFTER_MS } from '../../../profiles/detection-rules.ts';
-import { formatRefusalRemedy } from '../../refusal-remedies.ts';
-import type { HandoverObstacle } from '../procedure.ts';
+import { formatRefusalRemedy } from '../../../cli/rollout/refusal-remedies.ts';
+import { joinWithAnd } from '../../../common/util/pure/lists.ts';
+import { quoteShellArgument } from '../../../common/util/pure/shell.ts';
+import { sanitizeLine } from '../../../common/util/terminal.ts';
+import { MIN_DOWN_AFTER_MS } from '../../cli.ts';
+import type { HandoverObstacle } from '../../shared/failover.ts';
 import {
   type Answer,
   askEach,
@@ -21,7 +14,7 @@ import {
   INVALID_ARGUMENT,
   isAllowed,
   REPLICAS_FIRST,
-} from './preconditions.ts';
+} from '../../shared/redis/failover/preconditions.ts';
 import {
   CATCH_UP_MS,
   explainReply,
@@ -29,7 +22,14 @@ import {
   type Reply,
   type Session,
   waitFor,
-} from './session.ts';
+} from '../../shared/redis/failover/session.ts';
+import { countSyncedReplicas } from '../../shared/redis/status/replication.ts';
+import {
+  getRedisErrorCode,
+  isUnknownCommand,
+  readInfoField,
+  readMapValue,
+} from '../../shared/redis/status/resp.ts';
 
 export const MIN_TIMEOUTS = [
   {

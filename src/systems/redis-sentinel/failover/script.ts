@@ -1,17 +1,18 @@
 /** Writes the failover by Sentinel as a script that runs in the master's container. */
-import { quoteShellArgument } from '../../../../util/pure/shell.ts';
-import { isAccepted } from '../../risks.ts';
-import type { HandoverScriptInput } from '../procedure.ts';
-import { INVALID_ARGUMENT } from './preconditions.ts';
-import { formatPrologue } from './script.ts';
-import { PAUSE_MS } from './sentinel-failover.ts';
+
+import { isAccepted } from '../../../cli/rollout/risks.ts';
+import { quoteShellArgument } from '../../../common/util/pure/shell.ts';
+import type { HandoverScriptInput } from '../../shared/failover.ts';
+import { INVALID_ARGUMENT } from '../../shared/redis/failover/preconditions.ts';
+import { formatPrologue } from '../../shared/redis/failover/script.ts';
+import { CATCH_UP_MS, PROMOTION_MS } from '../../shared/redis/failover/session.ts';
+import { PAUSE_MS } from './failover.ts';
 import {
   FAILOVER_ABORT,
   MIN_TIMEOUTS,
   PROMOTION_COMMANDS,
   type SENTINEL_PRECONDITIONS,
-} from './sentinel-preconditions.ts';
-import { CATCH_UP_MS, PROMOTION_MS } from './session.ts';
+} from './preconditions.ts';
 
 const AWAIT_REPLICAS = `await synced ${CATCH_UP_MS / 1_000}`;
 /** A sentinel looks for new replicas every ten seconds. */

@@ -1,11 +1,14 @@
-import { createServerStatus, type ServerStatus } from '../../model/server-status.ts';
-import { parseCount } from '../../util/pure/numbers.ts';
-import type { ServerStatusAdapter } from '../server/adapter.ts';
+import { createServerStatus, type ServerStatus } from '../../../common/model/server-status.ts';
+import { parseCount } from '../../../common/util/pure/numbers.ts';
 import {
   convertUnexpectedReplyToStatus,
   createStatusClient,
   type RedisCommandSender,
-} from './adapter.ts';
+} from '../../shared/redis/status/adapter.ts';
+import { describeUnreadReplication } from '../../shared/redis/status/replication.ts';
+import { getRedisErrorCode, type RedisReply } from '../../shared/redis/status/resp.ts';
+import { createErrorCounter } from '../../shared/redis/status/writes.ts';
+import type { ServerStatusAdapter } from '../../shared/status/adapter.ts';
 import { createMasterIdentifier } from './master-identity.ts';
 import {
   describeFailover,
@@ -14,10 +17,7 @@ import {
   parseMasters,
 } from './monitored-masters.ts';
 import { queryMonitoredServer, type ReplicaCounter } from './monitored-server.ts';
-import { describeUnreadReplication } from './replication.ts';
-import { getRedisErrorCode, type RedisReply } from './resp.ts';
 import { createReplicaSurvey, type FailoverRisks } from './sentinel-replicas.ts';
-import { createErrorCounter } from './writes.ts';
 
 /** The results of a sentinel's query that the query of its Redis server needs. */
 interface SentinelKnowledge {

@@ -1,10 +1,10 @@
 /** Finds out which of a sentinel's masters the Redis server in the same pod is. */
 
-import type { Replication, ServerStatus } from '../../model/server-status.ts';
-import { parseCount } from '../../util/pure/numbers.ts';
-import type { RedisCommandSender } from './adapter.ts';
+import type { Replication, ServerStatus } from '../../../common/model/server-status.ts';
+import { parseCount } from '../../../common/util/pure/numbers.ts';
+import type { RedisCommandSender } from '../../shared/redis/status/adapter.ts';
+import { readInfoField } from '../../shared/redis/status/resp.ts';
 import type { MonitoredMaster } from './monitored-masters.ts';
-import { readInfoField } from './resp.ts';
 
 type MasterIdentity = Pick<Replication, 'watchedGroup' | 'isNamedPrimary'>;
 

@@ -1,9 +1,9 @@
 /** Parses the reply to `SENTINEL MASTERS`. */
 
-import type { Failover, WatchedPrimary } from '../../model/server-status.ts';
-import { parseCount } from '../../util/pure/numbers.ts';
-import { extractHost } from '../server/hosts.ts';
-import { type RedisReply, readMapValue } from './resp.ts';
+import type { Failover, WatchedPrimary } from '../../../common/model/server-status.ts';
+import { parseCount } from '../../../common/util/pure/numbers.ts';
+import { type RedisReply, readMapValue } from '../../shared/redis/status/resp.ts';
+import { extractHost } from '../../shared/status/hosts.ts';
 
 export interface MonitoredMaster {
   readonly name: string;

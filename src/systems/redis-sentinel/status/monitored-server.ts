@@ -1,11 +1,18 @@
 /** Queries the Redis server that shares a pod with a sentinel. */
-import { createServerStatus, type ServerStatus } from '../../model/server-status.ts';
-import { parseCount } from '../../util/pure/numbers.ts';
-import { extractHost } from '../server/hosts.ts';
-import { convertUnexpectedReplyToStatus, type RedisCommandSender } from './adapter.ts';
-import { parseReplication } from './replication.ts';
-import { readInfoField } from './resp.ts';
-import { type ErrorCounter, findWriteRefusal, findWriteRisk } from './writes.ts';
+import { createServerStatus, type ServerStatus } from '../../../common/model/server-status.ts';
+import { parseCount } from '../../../common/util/pure/numbers.ts';
+import {
+  convertUnexpectedReplyToStatus,
+  type RedisCommandSender,
+} from '../../shared/redis/status/adapter.ts';
+import { parseReplication } from '../../shared/redis/status/replication.ts';
+import { readInfoField } from '../../shared/redis/status/resp.ts';
+import {
+  type ErrorCounter,
+  findWriteRefusal,
+  findWriteRisk,
+} from '../../shared/redis/status/writes.ts';
+import { extractHost } from '../../shared/status/hosts.ts';
 
 /** What a sentinel knows about the replicas of one master. */
 export interface ReplicaCounts {

@@ -1,15 +1,18 @@
 /** Reads from `SENTINEL REPLICAS` whether a replica could take over from each master. */
-import type { Failover } from '../../model/server-status.ts';
-import { formatNameList } from '../../util/pure/lists.ts';
-import { parseCount } from '../../util/pure/numbers.ts';
-import { convertUnexpectedReplyToStatus, type RedisCommandSender } from './adapter.ts';
+import type { Failover } from '../../../common/model/server-status.ts';
+import { formatNameList } from '../../../common/util/pure/lists.ts';
+import { parseCount } from '../../../common/util/pure/numbers.ts';
+import {
+  convertUnexpectedReplyToStatus,
+  type RedisCommandSender,
+} from '../../shared/redis/status/adapter.ts';
+import { type RedisReply, readMapValue } from '../../shared/redis/status/resp.ts';
 import {
   formatMasterName,
   type MonitoredMaster,
   readInstanceAddress,
 } from './monitored-masters.ts';
 import type { ReplicaCounts } from './monitored-server.ts';
-import { type RedisReply, readMapValue } from './resp.ts';
 
 /** A sentinel lists every replica that it has ever seen, so its reply could exceed the size limit. */
 const MAX_LISTED_REPLICAS = 64;

@@ -1,13 +1,13 @@
-import type { LogSignature } from '../../model/log-schema.ts';
-import { listRebuildSteps, type Rebuild } from '../../problems/rebuild.ts';
-import { describeRemedy } from '../../problems/select-steps.ts';
+import type { LogSignature } from '../../../common/model/log-schema.ts';
+import { listRebuildSteps, type Rebuild } from '../../../common/problems/rebuild.ts';
+import { describeRemedy } from '../../../common/problems/select-steps.ts';
 import {
   createStep,
   hasAction,
   type Step,
   type Steps,
   VOLUME_REPAIR_HINT,
-} from '../../problems/steps.ts';
+} from '../../../common/problems/steps.ts';
 import { TUNNEL_TO_SIDECAR } from './ztunnel.ts';
 
 /** The flags of a signature that shows an outage without its reason. It also needs `until`. */

@@ -1,4 +1,4 @@
-import { createStep, type Step } from '../../problems/steps.ts';
+import { createStep, type Step } from '../../../common/problems/steps.ts';
 
 /** In another locale, `tr` and `grep` can stop at a byte that is not valid text. */
 const READ_BYTES = 'export LC_ALL=C';
@@ -27,7 +27,7 @@ interface Comparison {
 
 /**
  * Creates the step that lets a repair continue only on proof. A missing file, a missing tool and a copy that cannot be
- * read all end in "stop". The commands are POSIX shell, and `test/lab/scenarios/comparisons.test.ts` runs them.
+ * read all end in "stop". The commands are POSIX shell, and `test/extended/lab/scenarios/comparisons.test.ts` runs them.
  */
 export function createComparison({
   preparation,

@@ -1,5 +1,8 @@
-import type { LogSignature } from '../../model/log-schema.ts';
-import { AMBIENT_TUNNEL_ADVICE, AMBIENT_TUNNEL_PORT } from '../../problems/mesh-advice.ts';
+import type { LogSignature } from '../../../common/model/log-schema.ts';
+import {
+  AMBIENT_TUNNEL_ADVICE,
+  AMBIENT_TUNNEL_PORT,
+} from '../../../common/problems/mesh-advice.ts';
 
 /** The receiver logs the first form of each error, and the caller only its HTTP status. */
 const DENIED = /connection closed due to policy rejection|error\W{1,4}http status: 401 Unauthorized/

@@ -1,6 +1,6 @@
-import { BLOCKED_BY_SCRIPT } from '../../model/server-status.ts';
-import { createStep, type Step } from '../../problems/steps.ts';
-import { GUIDES } from '../../profiles/recovery-guides.ts';
+import { BLOCKED_BY_SCRIPT } from '../../../common/model/server-status.ts';
+import { createStep, type Step } from '../../../common/problems/steps.ts';
+import { GUIDES } from '../recovery-guides.ts';
 
 /** A sidecar's finding has the reason only as text. */
 export function reportsBlockingScript({

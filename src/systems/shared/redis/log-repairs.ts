@@ -5,10 +5,10 @@ import {
   type StepRequirement,
   type Steps,
   VOLUME_REPAIR_HINT,
-} from '../../problems/steps.ts';
+} from '../../../common/problems/steps.ts';
+import { defineRebuild } from '../logs/common.ts';
+import { createComparison, JOIN_LINES } from '../logs/comparison.ts';
 import { GUIDES } from '../recovery-guides.ts';
-import { defineRebuild } from './common.ts';
-import { createComparison, JOIN_LINES } from './comparison.ts';
 
 /** Redis ignores a restored dump.rdb if append-only files are enabled, and then starts without data. */
 const RESTORE_DATA = `Do not start a master without its data, and do not just copy a dump.rdb into its volume, because Redis ignores that file while appendonly is on. Follow Redis' guide to persistence (${GUIDES.redisPersistence}).`;

@@ -1,6 +1,5 @@
-import type { LogRules, LogSignature } from '../../model/log-schema.ts';
-import { createStep, type Steps } from '../../problems/steps.ts';
-import { GUIDES } from '../recovery-guides.ts';
+import type { LogRules, LogSignature } from '../../../common/model/log-schema.ts';
+import { createStep, type Steps } from '../../../common/problems/steps.ts';
 import {
   DATA_DIR_NOT_WRITABLE,
   DISK_FULL,
@@ -9,14 +8,15 @@ import {
   defineSettingChange,
   defineSteps,
   OUTAGE,
-} from './common.ts';
+} from '../logs/common.ts';
+import { ZTUNNEL_SIGNATURES } from '../logs/ztunnel.ts';
+import { GUIDES } from '../recovery-guides.ts';
 import {
   defineAppendOnlyRepair,
   PROMOTE_REPLICA,
   RESTORE_MASTER,
   SNAPSHOT_REPAIR,
-} from './redis-repair.ts';
-import { ZTUNNEL_SIGNATURES } from './ztunnel.ts';
+} from './log-repairs.ts';
 
 const RDB_READ_ERROR =
   /Short read or OOM loading DB|Wrong RDB checksum|Internal error in RDB reading/.source;

@@ -1,6 +1,6 @@
-import type { SrvrResponse } from '../../model/evidence.ts';
-import type { ServerMember, ServerStatus } from '../../model/server-status.ts';
-import { MAX_SERVER_MEMBERS } from '../../model/vocabulary.ts';
+import type { SrvrResponse } from '../../../common/model/evidence.ts';
+import type { ServerMember, ServerStatus } from '../../../common/model/server-status.ts';
+import { MAX_SERVER_MEMBERS } from '../../../common/model/vocabulary.ts';
 import type { ServerTarget } from './connection.ts';
 
 export type ConnectionRefusal = NonNullable<ServerStatus['connectionRefusal']>;

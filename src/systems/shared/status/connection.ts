@@ -1,15 +1,15 @@
 import { createRequire } from 'node:module';
 import { connect, type Socket, type TcpNetConnectOpts } from 'node:net';
 import type * as Tls from 'node:tls';
-import type { StatusRequestFailureReason } from '../../model/evidence.ts';
-import { createServerStatus, type ServerStatus } from '../../model/server-status.ts';
-import { getErrorCode } from '../../util/pure/errors.ts';
-import { createBoundedBuffer } from '../bounded.ts';
+import { createBoundedBuffer } from '../../../common/io/bounded.ts';
 import {
   buildTlsOptions,
   classifyConnectionError,
   type HttpClientConfig,
-} from '../client-connection.ts';
+} from '../../../common/io/client-connection.ts';
+import type { StatusRequestFailureReason } from '../../../common/model/evidence.ts';
+import { createServerStatus, type ServerStatus } from '../../../common/model/server-status.ts';
+import { getErrorCode } from '../../../common/util/pure/errors.ts';
 import type { Endpoint } from './hosts.ts';
 
 /** The address, credentials and limits for status requests to the monitored server. */

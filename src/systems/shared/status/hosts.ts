@@ -1,6 +1,6 @@
-import { isHostName, isWildcard, toCanonicalAddress } from '../../config/hosts.ts';
-import { listStatusPorts, type Profile } from '../../model/profile.ts';
-import { formatOwner, isLoopback, type Owner } from '../../model/socket.ts';
+import { isHostName, isWildcard, toCanonicalAddress } from '../../../common/input/hosts.ts';
+import { listStatusPorts, type Profile } from '../../../common/model/profile.ts';
+import { formatOwner, isLoopback, type Owner } from '../../../common/model/socket.ts';
 
 const MAX_ENDPOINT_LENGTH = 512;
 

@@ -2,8 +2,9 @@
  * Finds the login that a server accepts. A mounted Secret changes at once, but most servers read their
  * password only when they start.
  */
-import { isReadable, type ServerStatus } from '../../model/server-status.ts';
-import { type HttpClientConfig, listAuthorizations } from '../client-connection.ts';
+
+import { type HttpClientConfig, listAuthorizations } from '../../../common/io/client-connection.ts';
+import { isReadable, type ServerStatus } from '../../../common/model/server-status.ts';
 import type { ServerStatusAdapter } from './adapter.ts';
 
 interface LoginHistory {

@@ -2,7 +2,7 @@
  * Notices a server that locks new clients out. Most status requests use one lasting connection, which keeps
  * working after the server has reached its limit of clients or of open files.
  */
-import type { ServerStatus } from '../../model/server-status.ts';
+import type { ServerStatus } from '../../../common/model/server-status.ts';
 import type { ConnectionRefusal, ServerStatusAdapter } from './adapter.ts';
 import { isSameServerTarget, type ServerTarget, toRequestError } from './connection.ts';
 

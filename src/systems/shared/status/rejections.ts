@@ -2,7 +2,7 @@
  * Limits the requests that a server rejects. The server may log each of them or count it as a failed login,
  * and only a person or a restart can remove the cause.
  */
-import { isReadable, type ServerStatus } from '../../model/server-status.ts';
+import { isReadable, type ServerStatus } from '../../../common/model/server-status.ts';
 import type { ServerResponse, ServerStatusAdapter } from './adapter.ts';
 import { isSameServerTarget, type ServerTarget } from './connection.ts';
 

@@ -1,11 +1,11 @@
 import { stat } from 'node:fs/promises';
 import { basename, dirname, resolve } from 'node:path';
-import { quote } from '../../config/usage-error.ts';
-import type { Profile } from '../../model/profile.ts';
-import type { Ensemble } from '../../model/settings.ts';
-import { getErrorCode } from '../../util/pure/errors.ts';
-import { MAX_CONFIG_BYTES, readRegularFile } from '../../util/regular-file.ts';
-import { type FileChange, watchFiles } from '../file-watcher.ts';
+import { quote } from '../../../common/input/usage-error.ts';
+import { type FileChange, watchFiles } from '../../../common/io/file-watcher.ts';
+import type { Profile } from '../../../common/model/profile.ts';
+import type { Ensemble } from '../../../common/model/settings.ts';
+import { getErrorCode } from '../../../common/util/pure/errors.ts';
+import { MAX_CONFIG_BYTES, readRegularFile } from '../../../common/util/regular-file.ts';
 import {
   getUnmonitoredPortError,
   type MembersFileParseResult,

@@ -1,16 +1,20 @@
 import { isDeepStrictEqual } from 'node:util';
-import { normalizeHostName } from '../../config/hosts.ts';
-import { quote, UsageError } from '../../config/usage-error.ts';
-import { parsePort, validatePortOverrides } from '../../config/values.ts';
-import { stripDomain } from '../../model/member-names.ts';
+import { normalizeHostName } from '../../../common/input/hosts.ts';
+import { quote, UsageError } from '../../../common/input/usage-error.ts';
+import { parsePort, validatePortOverrides } from '../../../common/input/values.ts';
+import { stripDomain } from '../../../common/model/member-names.ts';
 import {
   type Heartbeat,
   listConfigurablePorts,
   OBSERVER_RELAY_PORT_ROLE,
   type Profile,
-} from '../../model/profile.ts';
-import type { ConfiguredEnsembleMember, Ensemble, QuorumVerifier } from '../../model/settings.ts';
-import type { PortOverride } from '../../profiles/index.ts';
+} from '../../../common/model/profile.ts';
+import type {
+  ConfiguredEnsembleMember,
+  Ensemble,
+  QuorumVerifier,
+} from '../../../common/model/settings.ts';
+import type { PortOverride } from '../../index.ts';
 import { getProperty, type Property, readProperties } from './properties.ts';
 import { parseServerLine, type ServerLine } from './server-line.ts';
 import { parseVoteWeights } from './vote-weights.ts';

@@ -1,7 +1,7 @@
-import { isWildcard, parseHost, toCanonicalAddress } from '../../config/hosts.ts';
-import { quote, UsageError } from '../../config/usage-error.ts';
-import { parsePort } from '../../config/values.ts';
-import type { HostName } from '../../model/settings.ts';
+import { isWildcard, parseHost, toCanonicalAddress } from '../../../common/input/hosts.ts';
+import { quote, UsageError } from '../../../common/input/usage-error.ts';
+import { parsePort } from '../../../common/input/values.ts';
+import type { HostName } from '../../../common/model/settings.ts';
 
 /** The parsed value of one `server.N=` line. */
 export interface ServerLine {

@@ -1,5 +1,5 @@
-import { quote, UsageError } from '../../config/usage-error.ts';
-import type { VoteWeights, WeightedVoterGroup } from '../../model/vote-weights.ts';
+import { quote, UsageError } from '../../../common/input/usage-error.ts';
+import type { VoteWeights, WeightedVoterGroup } from '../../../common/model/vote-weights.ts';
 import type { Property } from './properties.ts';
 
 /** A ZooKeeper server. The `group.N` and `weight.N` lines of zoo.cfg refer to its `id`. */

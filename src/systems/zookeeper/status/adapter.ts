@@ -1,9 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ServingSrvrResponse } from '../../model/evidence.ts';
-import type { ServerStatus } from '../../model/server-status.ts';
-import type { ServerResponse, ServerStatusAdapter } from '../server/adapter.ts';
-import { isSameServerTarget, type ServerTarget, toRequestError } from '../server/connection.ts';
-import { getPauseWithoutLoginMs } from '../server/rejections.ts';
+import type { ServingSrvrResponse } from '../../../common/model/evidence.ts';
+import type { ServerStatus } from '../../../common/model/server-status.ts';
+import type { ServerResponse, ServerStatusAdapter } from '../../shared/status/adapter.ts';
+import {
+  isSameServerTarget,
+  type ServerTarget,
+  toRequestError,
+} from '../../shared/status/connection.ts';
+import { getPauseWithoutLoginMs } from '../../shared/status/rejections.ts';
 import {
   openSession,
   type ZooKeeperMembershipConfig,

@@ -2,9 +2,10 @@
  * Requests the results of `mntr` and `hash` from ZooKeeper's AdminServer. That HTTP server is enabled by default
  * before ZooKeeper 3.10, and `4lw.commands.whitelist` does not apply to it.
  */
-import { getField, tryParseJson } from '../../util/pure/json-fields.ts';
-import { type HttpGetResult, sendHttpGetWithLimits } from '../bounded-get.ts';
-import type { ServerTarget } from '../server/connection.ts';
+
+import { type HttpGetResult, sendHttpGetWithLimits } from '../../../common/io/bounded-get.ts';
+import { getField, tryParseJson } from '../../../common/util/pure/json-fields.ts';
+import type { ServerTarget } from '../../shared/status/connection.ts';
 
 /** The `command` field of each response, which tells the AdminServer from another program on its port. */
 const COMMAND_NAMES = { mntr: 'monitor', hash: 'hash' } as const;

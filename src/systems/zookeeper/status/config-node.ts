@@ -1,13 +1,13 @@
-import type { ServerMember } from '../../model/server-status.ts';
-import { listVoterWeights } from '../../model/vote-weights.ts';
-import { validateReportedMemberList } from '../server/adapter.ts';
+import type { ServerMember } from '../../../common/model/server-status.ts';
+import { listVoterWeights } from '../../../common/model/vote-weights.ts';
+import { validateReportedMemberList } from '../../shared/status/adapter.ts';
 import {
   openConnection,
   prefixLength,
   RequestError,
   type ServerTarget,
-} from '../server/connection.ts';
-import { parseMembersFile } from './parse-members-file.ts';
+} from '../../shared/status/connection.ts';
+import { parseMembersFile } from '../members/parse-members-file.ts';
 
 // These constants belong to ZooKeeper's binary client protocol (`zookeeper.jute` in its source).
 // Each message is prefixed with its length, and integers are big-endian.

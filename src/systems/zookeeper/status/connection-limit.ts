@@ -1,8 +1,12 @@
 /** Notices a server at `maxCnxns`, which closes each new connection before it reads anything. */
 import { connect, isIPv6 } from 'node:net';
-import type { ConnectionRefusal, ServerResponse } from '../server/adapter.ts';
-import { type ServerTarget, startRequestTimeout, toRequestError } from '../server/connection.ts';
-import { createConnectionTestFilter } from '../server/new-connections.ts';
+import type { ConnectionRefusal, ServerResponse } from '../../shared/status/adapter.ts';
+import {
+  type ServerTarget,
+  startRequestTimeout,
+  toRequestError,
+} from '../../shared/status/connection.ts';
+import { createConnectionTestFilter } from '../../shared/status/new-connections.ts';
 
 const IDLE_MS = 1_000;
 

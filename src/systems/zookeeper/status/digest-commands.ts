@@ -1,7 +1,7 @@
 /** Sends and parses `mntr` and `hash`, the four-letter commands that reveal ZooKeeper's digests and the state of its log. */
-import { getField, getList, getNonNegativeInteger } from '../../util/pure/json-fields.ts';
-import { parseCount } from '../../util/pure/numbers.ts';
-import { type ServerTarget, toRequestError } from '../server/connection.ts';
+import { getField, getList, getNonNegativeInteger } from '../../../common/util/pure/json-fields.ts';
+import { parseCount } from '../../../common/util/pure/numbers.ts';
+import { type ServerTarget, toRequestError } from '../../shared/status/connection.ts';
 import { createAdminClient } from './admin-server.ts';
 import { isCommandDenied, sendCommand } from './srvr.ts';
 

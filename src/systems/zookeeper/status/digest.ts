@@ -10,8 +10,8 @@
  * The checker therefore reads the count before and after a transaction of its own.
  * `digest-comparison.ts` draws the conclusions, and this file decides which requests to send and when.
  */
-import type { DigestGap } from '../../model/vocabulary.ts';
-import type { ServerTarget } from '../server/connection.ts';
+import type { DigestGap } from '../../../common/model/vocabulary.ts';
+import type { ServerTarget } from '../../shared/status/connection.ts';
 import type { DigestCommands, DigestSetting, MismatchCount } from './digest-commands.ts';
 import {
   type DigestComparison,

@@ -7,7 +7,7 @@
  *
  * The log has stalled only if a request was queued after the latest flush, and a later reading still shows no flush.
  */
-import { hasIntervalPassed } from '../../util/pure/aligned-timers.ts';
+import { hasIntervalPassed } from '../../../common/util/pure/aligned-timers.ts';
 import type { LogCounters } from './digest-commands.ts';
 
 /** ZooKeeper warns of an `fsync` that takes one second (`fsync.warningthresholdms`). */

@@ -6,8 +6,8 @@
  * anything. Only a command shows whether requests are waiting, so a server that commits nothing gets one every
  * 10 s. If requests are waiting, a transaction in the session tests for a stall. Any doubt causes a `srvr` request.
  */
-import type { ServingSrvrResponse } from '../../model/evidence.ts';
-import type { ServerResponse } from '../server/adapter.ts';
+import type { ServingSrvrResponse } from '../../../common/model/evidence.ts';
+import type { ServerResponse } from '../../shared/status/adapter.ts';
 
 /** The intervals between commands. A stall is confirmed about 3 s after a command has shown waiting requests. */
 const COMMAND_INTERVAL_MS = { idle: 10_000, committing: 20_000 };

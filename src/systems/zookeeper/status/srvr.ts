@@ -2,21 +2,21 @@ import type {
   ParsedSrvrResponse,
   ServingSrvrResponse,
   SrvrResponse,
-} from '../../model/evidence.ts';
+} from '../../../common/model/evidence.ts';
 import {
   type CommitProgress,
   createServerStatus,
   type ServerStatus,
-} from '../../model/server-status.ts';
-import { SERVER_MODES } from '../../model/vocabulary.ts';
-import { parseCount, parseDecimal } from '../../util/pure/numbers.ts';
+} from '../../../common/model/server-status.ts';
+import { SERVER_MODES } from '../../../common/model/vocabulary.ts';
+import { parseCount, parseDecimal } from '../../../common/util/pure/numbers.ts';
 import {
   convertErrorToServerStatus,
   openConnection,
   RequestError,
   type ServerTarget,
   toRequestError,
-} from '../server/connection.ts';
+} from '../../shared/status/connection.ts';
 
 /**
  * A server that expects TLS waits for the fifth byte of a record header, and would appear to hang.

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import type { Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
-import { queryConnectFailures, queryEnvoy } from '../../../src/collectors/envoy/admin.ts';
-import type { EnvoyResponse } from '../../../src/model/evidence.ts';
+import { queryConnectFailures, queryEnvoy } from '../../../../src/agent/evidence/mesh/admin.ts';
+import type { EnvoyResponse } from '../../../../src/common/model/evidence.ts';
 import {
   drip,
   flood,

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { findPolicyDenial } from '../../../src/collectors/envoy/authorization.ts';
-import type { OutboundTlsConfig } from '../../../src/model/evidence.ts';
-import { getField, getList } from '../../../src/util/pure/json-fields.ts';
+import { findPolicyDenial } from '../../../../src/agent/evidence/mesh/authorization.ts';
+import type { OutboundTlsConfig } from '../../../../src/common/model/evidence.ts';
+import { getField, getList } from '../../../../src/common/util/pure/json-fields.ts';
 import { readLiveChains, readLiveListeners } from './live-listeners.ts';
 
 const INFO = { namespace: 'data', serviceAccount: 'zk' };

@@ -5,10 +5,10 @@ import {
   type InboundClusters,
   readConnectFailures,
   readInboundClusters,
-} from '../../../src/collectors/envoy/clusters.ts';
-import { findLoopbackForwardingCauses } from '../../../src/collectors/envoy/ports.ts';
-import type { LoopbackForwardingCause } from '../../../src/model/evidence.ts';
-import { LOOPBACK_FORWARDING_CAUSES } from '../../../src/model/vocabulary.ts';
+} from '../../../../src/agent/evidence/mesh/clusters.ts';
+import { findLoopbackForwardingCauses } from '../../../../src/agent/evidence/mesh/ports.ts';
+import type { LoopbackForwardingCause } from '../../../../src/common/model/evidence.ts';
+import { LOOPBACK_FORWARDING_CAUSES } from '../../../../src/common/model/vocabulary.ts';
 import { parseBothSpellings, readEnvoyFixture } from './fixture.ts';
 
 function readClusters(name: string): InboundClusters {

@@ -1,6 +1,6 @@
 import { createServer, type Server } from 'node:http';
 import type { TestContext } from 'node:test';
-import { getField, getList, getString } from '../../../src/util/pure/json-fields.ts';
+import { getField, getList, getString } from '../../../../src/common/util/pure/json-fields.ts';
 
 /** The part of a test context that registers cleanup functions. */
 export type TestCleanup = Pick<TestContext, 'after'>;

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 
 /** Reads a recorded admin response, which has snake-case keys. */
 export function readEnvoyFixture(name: string): string {
-  return readFileSync(new URL(`../../fixtures/envoy/${name}.json`, import.meta.url), 'utf8');
+  return readFileSync(new URL(`../../../fixtures/envoy/${name}.json`, import.meta.url), 'utf8');
 }
 
 /** Converts a response to the spelling of `istioctl … -o json`. */

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { type TestContext, test } from 'node:test';
-import { queryEnvoy } from '../../../src/collectors/envoy/admin.ts';
-import type { EnvoyPortConfig, EnvoyResponse } from '../../../src/model/evidence.ts';
+import { queryEnvoy } from '../../../../src/agent/evidence/mesh/admin.ts';
+import type { EnvoyPortConfig, EnvoyResponse } from '../../../../src/common/model/evidence.ts';
 import { type FakeAdminResponses, startFakeAdmin } from './fake-admin.ts';
 
 /** Trimmed responses of a real Envoy configured by istiod 1.32, with the expected results. */
-const CASES = new URL('../../fixtures/envoy/istiod/', import.meta.url);
+const CASES = new URL('../../../fixtures/envoy/istiod/', import.meta.url);
 const PORTS = [2181, 2888, 3888] as const;
 const PEER_PORTS = [2888, 3888];
 

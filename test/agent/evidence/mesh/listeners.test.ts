@@ -5,7 +5,7 @@ import {
   type FilterChains,
   readInboundListeners,
   readPortFilterChains,
-} from '../../../src/collectors/envoy/listeners.ts';
+} from '../../../../src/agent/evidence/mesh/listeners.ts';
 import { parseBothSpellings, readEnvoyFixture } from './fixture.ts';
 
 const readInboundChains = (dump: unknown): FilterChains | null =>

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { envoyResponseSchema } from '../../../src/model/evidence-schema.ts';
-import { getField, getList } from '../../../src/util/pure/json-fields.ts';
+import { envoyResponseSchema } from '../../../../src/common/model/evidence-schema.ts';
+import { getField, getList } from '../../../../src/common/util/pure/json-fields.ts';
 import { queryCapturedEnvoy, readIstioCaptures } from '../../report/istio-captures.ts';
 import { readEnvoyFixture } from './fixture.ts';
 import { type PathVariation, PERMISSIVE, queryRecordedPath } from './recorded-paths.ts';

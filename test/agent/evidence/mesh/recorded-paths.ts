@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
-import { PROXY_REQUEST_LIMITS } from '../../../src/collectors/bounded.ts';
-import { type EnvoyAdminQueryOptions, queryEnvoy } from '../../../src/collectors/envoy/admin.ts';
-import { getField } from '../../../src/util/pure/json-fields.ts';
+import {
+  type EnvoyAdminQueryOptions,
+  queryEnvoy,
+} from '../../../../src/agent/evidence/mesh/admin.ts';
+import { PROXY_REQUEST_LIMITS } from '../../../../src/common/io/bounded.ts';
+import { getField } from '../../../../src/common/util/pure/json-fields.ts';
 import { startFakeAdmin, type TestCleanup } from './fake-admin.ts';
 import { readEnvoyFixture } from './fixture.ts';
 

@@ -3,11 +3,11 @@ import { test } from 'node:test';
 import {
   readConnectFailures,
   readInboundClusters,
-} from '../../../src/collectors/envoy/clusters.ts';
+} from '../../../../src/agent/evidence/mesh/clusters.ts';
 import {
   readInboundListeners,
   readPortFilterChains,
-} from '../../../src/collectors/envoy/listeners.ts';
+} from '../../../../src/agent/evidence/mesh/listeners.ts';
 import { readEnvoyFixture } from './fixture.ts';
 
 /** Reads a response recorded from the lab's Envoy, which has mTLS on the peer ports only. */

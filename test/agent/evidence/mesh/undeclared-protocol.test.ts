@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readPortFilterChains } from '../../../src/collectors/envoy/listeners.ts';
+import { readPortFilterChains } from '../../../../src/agent/evidence/mesh/listeners.ts';
 import { readLiveChains } from './live-listeners.ts';
 
 test('the HTTP chain of a port without a declared protocol does not hide connect retries', () => {

@@ -3,16 +3,20 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
 import * as z from 'zod';
-import { readMemberReport } from '../../src/collectors/peer-report.ts';
-import type { MemberReport } from '../../src/model/evidence.ts';
-import { LINK_STATES } from '../../src/model/link.ts';
-import { HEALTH_VERDICTS, MEMBER_ROLES, SCHEMA_VERSION } from '../../src/model/vocabulary.ts';
-import { toMemberReport } from '../../src/quorum/ensemble/view.ts';
+import { readMemberReport } from '../../../../src/agent/evidence/peers/peer-report.ts';
+import { toMemberReport } from '../../../../src/agent/quorum/ensemble/view.ts';
+import type { MemberReport } from '../../../../src/common/model/evidence.ts';
+import { LINK_STATES } from '../../../../src/common/model/link.ts';
+import {
+  HEALTH_VERDICTS,
+  MEMBER_ROLES,
+  SCHEMA_VERSION,
+} from '../../../../src/common/model/vocabulary.ts';
 import {
   createBlankReport,
   createLeaderReport,
   createLookingReport,
-} from '../http/sample-report.ts';
+} from '../../http/sample-report.ts';
 
 const REPORT: unknown = JSON.parse(JSON.stringify(createLeaderReport()));
 
@@ -53,7 +57,7 @@ test('a peer reads the same values from a report as the sidecar that wrote it', 
 });
 
 test('reports from the first release are parsed completely', () => {
-  const file = new URL('../fixtures/reports/older-release.json', import.meta.url);
+  const file = new URL('../../../fixtures/reports/older-release.json', import.meta.url);
   const reports: unknown = JSON.parse(readFileSync(file, 'utf8'));
   assert.ok(Array.isArray(reports) && reports.length === 3);
   const read = reports.map(parseValidReport);

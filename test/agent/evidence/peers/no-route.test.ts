@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
-import { SKIP_WITHOUT_UNSHARE, UNSHARE_ARGS } from '../support/isolated-network.ts';
+import { SKIP_WITHOUT_UNSHARE, UNSHARE_ARGS } from '../../../support/isolated-network.ts';
 
 const REQUEST = `
-import { sendHttpGetWithLimits } from './src/collectors/bounded-get.ts';
+import { sendHttpGetWithLimits } from './src/common/io/bounded-get.ts';
 const request = { host: '192.0.2.1', port: 4888, path: '/', timeoutMs: 60_000, maxBytes: 1 };
 console.log(JSON.stringify(await sendHttpGetWithLimits(request)));`;
 

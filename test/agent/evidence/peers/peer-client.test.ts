@@ -3,9 +3,12 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { loadClientConfig, watchClientConfig } from '../../src/collectors/peer-client.ts';
-import { createCertificateAuthority } from '../support/certificates.ts';
-import { skipWithout } from '../support/tools.ts';
+import {
+  loadClientConfig,
+  watchClientConfig,
+} from '../../../../src/agent/evidence/peers/peer-client.ts';
+import { createCertificateAuthority } from '../../../support/certificates.ts';
+import { skipWithout } from '../../../support/tools.ts';
 
 test('an empty, incomplete or mismatched file never replaces the valid client configuration', {
   skip: skipWithout('openssl'),

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { listOtherMembers } from '../../src/agent/current-members.ts';
-import { pollPeers } from '../../src/agent/peer-poller.ts';
-import type { HttpClientConfig } from '../../src/collectors/client-connection.ts';
-import { PEER_REQUEST_LIMITS, queryPeers } from '../../src/collectors/peers.ts';
-import { NO_QUERY_RESULTS } from '../../src/model/evidence.ts';
-import { createServerStatus } from '../../src/model/server-status.ts';
-import { published } from '../quorum/observation.ts';
-import { listByName } from '../quorum/scans.ts';
+import { PEER_REQUEST_LIMITS, queryPeers } from '../../../../src/agent/evidence/peers/peers.ts';
+import { listOtherMembers } from '../../../../src/agent/loop/current-members.ts';
+import { pollPeers } from '../../../../src/agent/loop/peers/peer-poller.ts';
+import type { HttpClientConfig } from '../../../../src/common/io/client-connection.ts';
+import { NO_QUERY_RESULTS } from '../../../../src/common/model/evidence.ts';
+import { createServerStatus } from '../../../../src/common/model/server-status.ts';
+import { published } from '../../quorum/observation.ts';
+import { listByName } from '../../quorum/scans.ts';
 
 /** Lists the addresses that get the password, after someone has added 10.0.0.9 to the server's list. */
 async function listRecipients(tls: HttpClientConfig['tls']): Promise<string[]> {

@@ -1,23 +1,23 @@
 import assert from 'node:assert/strict';
 import type { Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
-import { readMemberReport } from '../../src/collectors/peer-report.ts';
-import { PEER_REQUEST_LIMITS, queryPeers } from '../../src/collectors/peers.ts';
-import { serializePeerView } from '../../src/http/peer-view.ts';
-import type { PeerResponse } from '../../src/model/evidence.ts';
-import type { Report } from '../../src/model/report.ts';
+import { readMemberReport } from '../../../../src/agent/evidence/peers/peer-report.ts';
+import { PEER_REQUEST_LIMITS, queryPeers } from '../../../../src/agent/evidence/peers/peers.ts';
+import { serializePeerView } from '../../../../src/agent/http/peer-view.ts';
+import type { PeerResponse } from '../../../../src/common/model/evidence.ts';
+import type { Report } from '../../../../src/common/model/report.ts';
 import {
   createBlankReport,
   createLeaderReport,
   createLookingReport,
-} from '../http/sample-report.ts';
+} from '../../http/sample-report.ts';
 import {
   drip,
   flood,
   type HostileServer,
   startHostileServer,
   waitUntilClosed,
-} from './hostile-server.ts';
+} from '../hostile-server.ts';
 
 const REPORT = JSON.stringify(createLeaderReport());
 const OK = 'HTTP/1.1 200 OK\r\nContent-Type: application/json\r\n';

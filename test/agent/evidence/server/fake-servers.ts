@@ -3,11 +3,11 @@ import { once } from 'node:events';
 import { createServer, type RequestListener, type Server } from 'node:http';
 import type { Socket } from 'node:net';
 import type { TestContext } from 'node:test';
-import type { ServerTarget } from '../../../src/collectors/server/connection.ts';
-import { queryServerOnce } from '../../../src/collectors/server/query.ts';
-import type { ServerStatus } from '../../../src/model/server-status.ts';
-import { serverStatusSchema } from '../../../src/model/server-status-schema.ts';
-import { PROFILES } from '../../../src/profiles/index.ts';
+import { queryServerOnce } from '../../../../src/agent/evidence/server/query.ts';
+import type { ServerStatus } from '../../../../src/common/model/server-status.ts';
+import { serverStatusSchema } from '../../../../src/common/model/server-status-schema.ts';
+import { PROFILES } from '../../../../src/systems/index.ts';
+import type { ServerTarget } from '../../../../src/systems/shared/status/connection.ts';
 import { startHostileServer } from '../hostile-server.ts';
 
 /** Queries a loopback port with a built-in profile, and checks that the result could be saved. */

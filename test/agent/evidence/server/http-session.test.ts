@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { text } from 'node:stream/consumers';
 import { type TestContext, test } from 'node:test';
-import { createHttpAdapter } from '../../../src/collectors/server/http.ts';
-import type { Profile } from '../../../src/model/profile.ts';
-import { elasticsearch } from '../../../src/profiles/elasticsearch.ts';
-import { etcd } from '../../../src/profiles/etcd.ts';
+import { createHttpAdapter } from '../../../../src/agent/evidence/server/http.ts';
+import type { Profile } from '../../../../src/common/model/profile.ts';
+import { elasticsearch } from '../../../../src/systems/elasticsearch/profile.ts';
+import { etcd } from '../../../../src/systems/etcd/profile.ts';
 import { serveHttp } from './fake-servers.ts';
 
 /** Returns a function that polls the server through one adapter. */

@@ -3,16 +3,20 @@ import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:https';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { loadClientConfig } from '../../../src/collectors/peer-client.ts';
-import { createHttpAdapter } from '../../../src/collectors/server/http.ts';
-import { queryServerOnce } from '../../../src/collectors/server/query.ts';
-import { readProfileFile } from '../../../src/config/profile-file.ts';
-import { consul } from '../../../src/profiles/consul.ts';
-import { PROFILES } from '../../../src/profiles/index.ts';
-import { vault } from '../../../src/profiles/vault.ts';
-import { readShardHealth, THREE_VOTERS, WITH_MASTER } from '../../profiles/shard-health.ts';
-import { createCertificateAuthority } from '../../support/certificates.ts';
-import { skipWithout } from '../../support/tools.ts';
+import { readProfileFile } from '../../../../src/agent/config/profile-file.ts';
+import { loadClientConfig } from '../../../../src/agent/evidence/peers/peer-client.ts';
+import { createHttpAdapter } from '../../../../src/agent/evidence/server/http.ts';
+import { queryServerOnce } from '../../../../src/agent/evidence/server/query.ts';
+import { consul } from '../../../../src/systems/consul/profile.ts';
+import { PROFILES } from '../../../../src/systems/index.ts';
+import { vault } from '../../../../src/systems/vault/profile.ts';
+import { createCertificateAuthority } from '../../../support/certificates.ts';
+import { skipWithout } from '../../../support/tools.ts';
+import {
+  readShardHealth,
+  THREE_VOTERS,
+  WITH_MASTER,
+} from '../../../systems/elasticsearch/shard-health.ts';
 import { queryStatus, serveHttp, serveResponses } from './fake-servers.ts';
 
 /** These responses were written from the systems' sources and documentation, not recorded. */

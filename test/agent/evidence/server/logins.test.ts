@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { SERVER_REQUEST_LIMITS } from '../../../src/collectors/bounded.ts';
-import { loadClientConfig } from '../../../src/collectors/peer-client.ts';
-import { loadStatusAdapter } from '../../../src/collectors/server/query.ts';
-import { getBuiltInProfile } from '../../../src/config/values.ts';
+import { loadClientConfig } from '../../../../src/agent/evidence/peers/peer-client.ts';
+import { loadStatusAdapter } from '../../../../src/agent/evidence/server/query.ts';
+import { getBuiltInProfile } from '../../../../src/common/input/values.ts';
+import { SERVER_REQUEST_LIMITS } from '../../../../src/common/io/bounded.ts';
 import { serveRedis, serveTcp } from './fake-servers.ts';
 
 type Serve = (t: TestContext, accepts: (password: string) => boolean) => Promise<number>;

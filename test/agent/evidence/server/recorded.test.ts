@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { type TestContext, test } from 'node:test';
-import type { ServerStatus } from '../../../src/model/server-status.ts';
+import type { ServerStatus } from '../../../../src/common/model/server-status.ts';
 import { queryStatus, serveRedis, serveResponses } from './fake-servers.ts';
 
 interface Recording {
@@ -11,7 +11,10 @@ interface Recording {
 
 function readRecordings(system: string): Readonly<Record<string, Recording>> {
   return JSON.parse(
-    readFileSync(new URL(`../../fixtures/server-status/${system}.json`, import.meta.url), 'utf8'),
+    readFileSync(
+      new URL(`../../../fixtures/server-status/${system}.json`, import.meta.url),
+      'utf8',
+    ),
   );
 }
 

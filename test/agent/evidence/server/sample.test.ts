@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { sampleServerStatus } from '../../../src/collectors/server/sample.ts';
-import { zookeeper } from '../../../src/profiles/zookeeper.ts';
-import { isServerFaultUnconfirmed } from '../../../src/quorum/local/server-faults.ts';
+import { sampleServerStatus } from '../../../../src/agent/evidence/server/sample.ts';
+import { isServerFaultUnconfirmed } from '../../../../src/agent/quorum/local/server-faults.ts';
+import { zookeeper } from '../../../../src/systems/zookeeper/profile.ts';
 import { scanOnce } from '../../quorum/scans.ts';
 import { LEADER } from '../../quorum/zookeeper-rows.ts';
 import { serveTcp } from './fake-servers.ts';

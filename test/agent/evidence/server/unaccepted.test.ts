@@ -1,9 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createUnacceptedRequestLimiter } from '../../../src/collectors/server/unaccepted.ts';
-import { createServerStatus, recordServerStatus } from '../../../src/model/server-status.ts';
-import { etcd } from '../../../src/profiles/etcd.ts';
-import { listens } from '../../links/rows.ts';
+import { createUnacceptedRequestLimiter } from '../../../../src/agent/evidence/server/unaccepted.ts';
+import {
+  createServerStatus,
+  recordServerStatus,
+} from '../../../../src/common/model/server-status.ts';
+import { etcd } from '../../../../src/systems/etcd/profile.ts';
+import { listens } from '../../connections/rows.ts';
 import { listCodes, startScans } from '../../quorum/scans.ts';
 
 /** Returns the accept queue's length at each request that was sent. */

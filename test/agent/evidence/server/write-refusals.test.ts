@@ -5,15 +5,15 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { type AddressInfo, createServer as createTcpServer, type Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
-import { SERVER_REQUEST_LIMITS } from '../../../src/collectors/bounded.ts';
-import { addNewConnectionTest } from '../../../src/collectors/server/new-connections.ts';
-import { loadStatusAdapter } from '../../../src/collectors/server/query.ts';
-import { createSrvrAdapter } from '../../../src/collectors/zookeeper/adapter.ts';
-import type { Profile } from '../../../src/model/profile.ts';
-import { createServerStatus, findRefusal } from '../../../src/model/server-status.ts';
-import { etcd } from '../../../src/profiles/etcd.ts';
-import { redisCluster } from '../../../src/profiles/redis-cluster.ts';
-import { eventually } from '../../support/eventually.ts';
+import { loadStatusAdapter } from '../../../../src/agent/evidence/server/query.ts';
+import { SERVER_REQUEST_LIMITS } from '../../../../src/common/io/bounded.ts';
+import type { Profile } from '../../../../src/common/model/profile.ts';
+import { createServerStatus, findRefusal } from '../../../../src/common/model/server-status.ts';
+import { etcd } from '../../../../src/systems/etcd/profile.ts';
+import { redisCluster } from '../../../../src/systems/redis-cluster/profile.ts';
+import { addNewConnectionTest } from '../../../../src/systems/shared/status/new-connections.ts';
+import { createSrvrAdapter } from '../../../../src/systems/zookeeper/status/adapter.ts';
+import { eventually } from '../../../support/eventually.ts';
 import { queryStatus, serveHttp, serveRedis, serveTcp } from './fake-servers.ts';
 
 /** Returns a function that advances the clock and then queries the server, as the sidecar does. */

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { serverProxyAndPeerQueryMetrics } from '../../../src/http/metrics/collectors.ts';
-import type { Sample } from '../../../src/http/metrics/definition.ts';
-import type { SidecarCounters } from '../../../src/model/agent-view.ts';
-import type { QueryResultsReport } from '../../../src/model/report.ts';
+import { serverProxyAndPeerQueryMetrics } from '../../../../src/agent/http/metrics/collectors.ts';
+import type { Sample } from '../../../../src/agent/http/metrics/definition.ts';
+import type { SidecarCounters } from '../../../../src/common/model/agent-view.ts';
+import type { QueryResultsReport } from '../../../../src/common/model/report.ts';
 import { BUILD, createLeaderReport, TOTALS, WATCHED } from '../sample-report.ts';
 
 const NOTHING: QueryResultsReport = { srvr: null, envoy: null, peers: null };

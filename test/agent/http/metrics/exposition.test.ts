@@ -1,9 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import type { MetricDefinition, MetricsInput } from '../../../src/http/metrics/definition.ts';
-import { createMetricsRenderer, ENDED_SERIES_MS } from '../../../src/http/metrics.ts';
-import type { Report } from '../../../src/model/report.ts';
+import type {
+  MetricDefinition,
+  MetricsInput,
+} from '../../../../src/agent/http/metrics/definition.ts';
+import { createMetricsRenderer, ENDED_SERIES_MS } from '../../../../src/agent/http/metrics.ts';
+import type { Report } from '../../../../src/common/model/report.ts';
 import { BUILD, createLeaderReport, TOTALS, WATCHED } from '../sample-report.ts';
 import { parseExposition } from './parse.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { createProcessStatsReader } from '../../../src/http/metrics/process.ts';
+import { createProcessStatsReader } from '../../../../src/agent/http/metrics/process.ts';
 
 test('two scrapers see the same maximum lag, which expires after two minutes', async (t) => {
   t.mock.timers.enable({ apis: ['setInterval'] });

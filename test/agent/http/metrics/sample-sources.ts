@@ -1,4 +1,4 @@
-import type { PeerReport, QueryResultsReport } from '../../../src/model/report.ts';
+import type { PeerReport, QueryResultsReport } from '../../../../src/common/model/report.ts';
 
 /** The statistics of a peer's connections, as netlink gives them. */
 export const TCP_INFO: PeerReport['vitals'] = {

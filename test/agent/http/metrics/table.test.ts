@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { METRICS } from '../../../src/http/metrics.ts';
-import { HEAP_LIMIT_MIB } from '../../support/image-flags.ts';
+import { METRICS } from '../../../../src/agent/http/metrics.ts';
+import { HEAP_LIMIT_MIB } from '../../../support/image-flags.ts';
 import { createFakeView, createLeaderReport, PEERS, TOTALS } from '../sample-report.ts';
 import { serve } from '../test-server.ts';
 import { parseExposition } from './parse.ts';

@@ -1,17 +1,20 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createEnvoyPoller, type EnvoyQueries } from '../../src/agent/envoy-poller.ts';
 import type {
   ConnectFailuresResponse,
   EnvoyAdminQueryOptions,
-} from '../../src/collectors/envoy/admin.ts';
+} from '../../../../src/agent/evidence/mesh/admin.ts';
+import {
+  createEnvoyPoller,
+  type EnvoyQueries,
+} from '../../../../src/agent/loop/mesh/envoy-poller.ts';
 import type {
   EnvoyAdminRequestName,
   EnvoyConnectFailureCount,
   EnvoyResponse,
   TimestampedResponse,
-} from '../../src/model/evidence.ts';
-import { createFakeClock } from './fakes.ts';
+} from '../../../../src/common/model/evidence.ts';
+import { createFakeClock } from '../fakes.ts';
 
 const PEER = { address: '10.96.0.12', port: 2888 };
 const OTHER = { address: '10.96.0.13', port: 3888 };

@@ -1,10 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createLeaderPortTest } from '../../../src/agent/stop/leader-port-test.ts';
-import type { PortState } from '../../../src/collectors/port-test.ts';
-import { type LeaderPortTestState, NO_QUERY_RESULTS } from '../../../src/model/evidence.ts';
-import type { MeshKind } from '../../../src/model/link.ts';
-import { createMemberReport } from '../../../src/model/member-report.ts';
+import type { PortState } from '../../../../src/agent/evidence/port-test.ts';
+import { createLeaderPortTest } from '../../../../src/agent/loop/mesh/leader-port-test.ts';
+import {
+  type LeaderPortTestState,
+  NO_QUERY_RESULTS,
+} from '../../../../src/common/model/evidence.ts';
+import type { MeshKind } from '../../../../src/common/model/link.ts';
+import { createMemberReport } from '../../../../src/common/model/member-report.ts';
 import { createLeaderReport } from '../../http/sample-report.ts';
 
 /** Connects the tests of a leader and a follower on a simulated clock. */

@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict';
 import { mock, test } from 'node:test';
-import { createMeshTestPoller } from '../../src/agent/mesh-test-poller.ts';
-import { createElectionPortCheck } from '../../src/agent/stop/election-check.ts';
-import type { PortState } from '../../src/collectors/port-test.ts';
+import type { PortState } from '../../../../src/agent/evidence/port-test.ts';
+import { createMeshTestPoller } from '../../../../src/agent/loop/mesh/mesh-test-poller.ts';
+import { createElectionPortCheck } from '../../../../src/agent/loop/peers/election-check.ts';
 import {
   type EnvoyResponse,
   type MemberReport,
   NO_QUERY_RESULTS,
   type QueryResults,
-} from '../../src/model/evidence.ts';
-import { createMemberReport } from '../../src/model/member-report.ts';
-import type { Report } from '../../src/model/report.ts';
-import { createLeaderReport } from '../http/sample-report.ts';
-import { describeProxy } from './sample-proxy.ts';
+} from '../../../../src/common/model/evidence.ts';
+import { createMemberReport } from '../../../../src/common/model/member-report.ts';
+import type { Report } from '../../../../src/common/model/report.ts';
+import { createLeaderReport } from '../../http/sample-report.ts';
+import { describeProxy } from '../sample-proxy.ts';
 
 /** Runs the poller of a member that has one peer, on a simulated clock. */
 function startPoller(own: Partial<Report> = {}, peer: Partial<MemberReport> = {}) {

@@ -1,14 +1,18 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { pollPeers } from '../../src/agent/peer-poller.ts';
+import { pollPeers } from '../../../../src/agent/loop/peers/peer-poller.ts';
 import {
   MAX_FULLY_POLLED_PEERS,
   MAX_PEERS_FOR_SAMPLING,
   SAMPLED_PEERS,
   selectPeersToPoll,
-} from '../../src/agent/peer-selection.ts';
-import type { PeerQueryResults, PeerResponse, QueryableMember } from '../../src/model/evidence.ts';
-import { detectIsolationFromPeerTimeouts } from '../../src/quorum/local/isolation.ts';
+} from '../../../../src/agent/loop/peers/peer-selection.ts';
+import { detectIsolationFromPeerTimeouts } from '../../../../src/agent/quorum/local/isolation.ts';
+import type {
+  PeerQueryResults,
+  PeerResponse,
+  QueryableMember,
+} from '../../../../src/common/model/evidence.ts';
 
 function createPeers(count: number, voters = count): QueryableMember[] {
   return Array.from({ length: count }, (_, index) => ({

@@ -7,7 +7,7 @@ import {
   hasHeartbeatStopped,
   measureSilenceMs,
   updateHeartbeat,
-} from '../../../src/quorum/connections/heartbeat.ts';
+} from '../../../../src/agent/quorum/connections/heartbeat.ts';
 import { phiDetector, SUSPECTS } from './phi-accrual.ts';
 
 interface Phase {
@@ -17,11 +17,11 @@ interface Phase {
 }
 
 /**
- * Heartbeats that `test/lab/record-heartbeats.ts` recorded on a ZooKeeper 3.8 follower with a
+ * Heartbeats that `test/extended/lab/record-heartbeats.ts` recorded on a ZooKeeper 3.8 follower with a
  * tickTime of 2 s.
  */
 const RECORDED: readonly Phase[] = JSON.parse(
-  readFileSync(new URL('../../fixtures/heartbeats/zookeeper.json', import.meta.url), 'utf8'),
+  readFileSync(new URL('../../../fixtures/heartbeats/zookeeper.json', import.meta.url), 'utf8'),
 );
 const PAUSE = 'leader stands still';
 const TICK_MS = 250;

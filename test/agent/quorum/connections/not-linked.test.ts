@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Report } from '../../../src/model/report.ts';
-import type { Socket } from '../../../src/model/socket.ts';
-import { cassandra } from '../../../src/profiles/cassandra.ts';
-import { listens, PEERS, POD, row, unanswered } from '../../links/rows.ts';
+import type { Report } from '../../../../src/common/model/report.ts';
+import type { Socket } from '../../../../src/common/model/socket.ts';
+import { cassandra } from '../../../../src/systems/cassandra/profile.ts';
+import { listens, PEERS, POD, row, unanswered } from '../../connections/rows.ts';
 import { listCodes, runScans as reportsOf, scanOnce } from '../scans.ts';
 
 const [FIRST, SECOND] = PEERS;

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { PeerQueryHistory, PeerResponse } from '../../../src/model/evidence.ts';
-import type { Socket } from '../../../src/model/socket.ts';
-import type { PeerReachabilityState } from '../../../src/model/vocabulary.ts';
-import { APP, buildTable, member, PEERS, POD, row, unanswered } from '../../links/rows.ts';
-import { withTcpInfo } from '../../links/tcp-info.ts';
+import type { PeerQueryHistory, PeerResponse } from '../../../../src/common/model/evidence.ts';
+import type { Socket } from '../../../../src/common/model/socket.ts';
+import type { PeerReachabilityState } from '../../../../src/common/model/vocabulary.ts';
+import { APP, buildTable, member, PEERS, POD, row, unanswered } from '../../connections/rows.ts';
+import { withTcpInfo } from '../../connections/tcp-info.ts';
 import { peers, silent } from '../asked-evidence.ts';
 import type { ObservationOverrides } from '../observation.ts';
 import { scanOnce } from '../scans.ts';

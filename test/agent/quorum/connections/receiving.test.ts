@@ -1,9 +1,17 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Report } from '../../../src/model/report.ts';
-import { vault } from '../../../src/profiles/vault.ts';
-import { buildTable, listens, member, PEERS, POD, row, unanswered } from '../../links/rows.ts';
-import { withTcpInfo } from '../../links/tcp-info.ts';
+import type { Report } from '../../../../src/common/model/report.ts';
+import { vault } from '../../../../src/systems/vault/profile.ts';
+import {
+  buildTable,
+  listens,
+  member,
+  PEERS,
+  POD,
+  row,
+  unanswered,
+} from '../../connections/rows.ts';
+import { withTcpInfo } from '../../connections/tcp-info.ts';
 import { peers, silent } from '../asked-evidence.ts';
 import { listCodes, scanOnce } from '../scans.ts';
 import { LEADER, LEARNER, OTHER, PEER } from '../zookeeper-rows.ts';

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Report } from '../../../src/model/report.ts';
-import type { Ensemble } from '../../../src/model/settings.ts';
-import type { Socket } from '../../../src/model/socket.ts';
-import { redisSentinel } from '../../../src/profiles/redis-sentinel.ts';
-import { listens, member, PEERS, POD, PROXY, row, unanswered } from '../../links/rows.ts';
+import type { Report } from '../../../../src/common/model/report.ts';
+import type { Ensemble } from '../../../../src/common/model/settings.ts';
+import type { Socket } from '../../../../src/common/model/socket.ts';
+import { redisSentinel } from '../../../../src/systems/redis-sentinel/profile.ts';
+import { listens, member, PEERS, POD, PROXY, row, unanswered } from '../../connections/rows.ts';
 import { published } from '../observation.ts';
 import { createSizedEnsemble, listByAddress, listByName, listCodes, scanOnce } from '../scans.ts';
 import { LOOKING, PEER } from '../zookeeper-rows.ts';

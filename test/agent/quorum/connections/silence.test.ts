@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { QueryResults } from '../../../src/model/evidence.ts';
-import { createMemberReport } from '../../../src/model/member-report.ts';
-import type { Report } from '../../../src/model/report.ts';
+import type { QueryResults } from '../../../../src/common/model/evidence.ts';
+import { createMemberReport } from '../../../../src/common/model/member-report.ts';
+import type { Report } from '../../../../src/common/model/report.ts';
 import {
   createServerStatus,
   recordServerStatus,
   type ServerStatus,
-} from '../../../src/model/server-status.ts';
-import type { EvaluationSettings } from '../../../src/model/settings.ts';
-import type { Socket, TcpInfo } from '../../../src/model/socket.ts';
-import { elasticsearch } from '../../../src/profiles/elasticsearch.ts';
-import { etcd } from '../../../src/profiles/etcd.ts';
-import { kafkaKraft } from '../../../src/profiles/kafka-kraft.ts';
+} from '../../../../src/common/model/server-status.ts';
+import type { EvaluationSettings } from '../../../../src/common/model/settings.ts';
+import type { Socket, TcpInfo } from '../../../../src/common/model/socket.ts';
+import { elasticsearch } from '../../../../src/systems/elasticsearch/profile.ts';
+import { etcd } from '../../../../src/systems/etcd/profile.ts';
+import { kafkaKraft } from '../../../../src/systems/kafka-kraft/profile.ts';
 import {
   buildTable,
   istioSidecar,
@@ -22,8 +22,8 @@ import {
   PROXY,
   row,
   unanswered,
-} from '../../links/rows.ts';
-import { withTcpInfo } from '../../links/tcp-info.ts';
+} from '../../connections/rows.ts';
+import { withTcpInfo } from '../../connections/tcp-info.ts';
 import { peers, silent } from '../asked-evidence.ts';
 import {
   getCheckStatus,

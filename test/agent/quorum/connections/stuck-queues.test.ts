@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Socket } from '../../../src/model/socket.ts';
 import {
   hasPossiblyStuckQueue,
   isQueueStuck,
   updateSocketQueueStates,
-} from '../../../src/quorum/connections/queues.ts';
-import type { SocketQueueStates } from '../../../src/quorum/input.ts';
-import { retainSocketHistoryUntilRescan } from '../../../src/quorum/state.ts';
-import { POD, row } from '../../links/rows.ts';
-import { randomNumbers } from '../../support/random.ts';
+} from '../../../../src/agent/quorum/connections/queues.ts';
+import type { SocketQueueStates } from '../../../../src/agent/quorum/input.ts';
+import { retainSocketHistoryUntilRescan } from '../../../../src/agent/quorum/state.ts';
+import type { Socket } from '../../../../src/common/model/socket.ts';
+import { randomNumbers } from '../../../support/random.ts';
+import { POD, row } from '../../connections/rows.ts';
 import { startScans } from '../scans.ts';
 import { LEARNER, PEER } from '../zookeeper-rows.ts';
 

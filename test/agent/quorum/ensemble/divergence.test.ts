@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { findDivergence } from '../../../../src/agent/quorum/ensemble/divergence.ts';
 import {
   createServerStatus,
   recordServerStatus,
   type TrackedServerStatus,
-} from '../../../src/model/server-status.ts';
-import { findDivergence } from '../../../src/quorum/ensemble/divergence.ts';
+} from '../../../../src/common/model/server-status.ts';
 
 /** Polls every two seconds, and gets one reading each time. */
 function track(readings: readonly (readonly [string, number])[]) {

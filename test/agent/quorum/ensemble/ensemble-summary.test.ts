@@ -1,19 +1,22 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { summarizeEnsembleHealth } from '../../../../src/agent/quorum/ensemble/summary.ts';
+import {
+  buildEnsembleView,
+  type EnsembleViewInput,
+} from '../../../../src/agent/quorum/ensemble/view.ts';
 import {
   formatEnsembleHealthLine,
   getCombinedLinkStatus,
   getLinkStatus,
-} from '../../../src/model/ensemble.ts';
-import { ensembleDocumentSchema } from '../../../src/model/ensemble-schema.ts';
-import type { PeerResponse } from '../../../src/model/evidence.ts';
-import type { Report } from '../../../src/model/report.ts';
-import { reportSchema } from '../../../src/model/report-schema.ts';
-import { cassandra } from '../../../src/profiles/cassandra.ts';
-import { etcd } from '../../../src/profiles/etcd.ts';
-import { zookeeper } from '../../../src/profiles/zookeeper.ts';
-import { summarizeEnsembleHealth } from '../../../src/quorum/ensemble/summary.ts';
-import { buildEnsembleView, type EnsembleViewInput } from '../../../src/quorum/ensemble/view.ts';
+} from '../../../../src/common/model/ensemble.ts';
+import { ensembleDocumentSchema } from '../../../../src/common/model/ensemble-schema.ts';
+import type { PeerResponse } from '../../../../src/common/model/evidence.ts';
+import type { Report } from '../../../../src/common/model/report.ts';
+import { reportSchema } from '../../../../src/common/model/report-schema.ts';
+import { cassandra } from '../../../../src/systems/cassandra/profile.ts';
+import { etcd } from '../../../../src/systems/etcd/profile.ts';
+import { zookeeper } from '../../../../src/systems/zookeeper/profile.ts';
 import { createLeaderReport, createLookingReport } from '../../http/sample-report.ts';
 import {
   answered,

@@ -2,17 +2,18 @@ import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { type EnsembleTopology, getLinkStatus } from '../../../src/model/ensemble.ts';
-import type { Profile } from '../../../src/model/profile.ts';
-import type { Report } from '../../../src/model/report.ts';
-import { PROFILES } from '../../../src/profiles/index.ts';
-import { rabbitmq } from '../../../src/profiles/rabbitmq.ts';
-import { redisCluster } from '../../../src/profiles/redis-cluster.ts';
-import { zookeeper } from '../../../src/profiles/zookeeper.ts';
-import type { PeerReportFreshness } from '../../../src/quorum/ensemble/report-timing.ts';
-import { buildEnsembleView } from '../../../src/quorum/ensemble/view.ts';
-import { detectEnsembleFindings } from '../../../src/report/findings/ensemble.ts';
-import { buildIsolationFinding } from '../../../src/report/findings/isolation.ts';
+import type { PeerReportFreshness } from '../../../../src/agent/quorum/ensemble/report-timing.ts';
+import { buildEnsembleView } from '../../../../src/agent/quorum/ensemble/view.ts';
+import { detectEnsembleFindings } from '../../../../src/agent/report/findings/ensemble.ts';
+import { buildIsolationFinding } from '../../../../src/agent/report/findings/isolation.ts';
+import { type EnsembleTopology, getLinkStatus } from '../../../../src/common/model/ensemble.ts';
+import type { Profile } from '../../../../src/common/model/profile.ts';
+import type { Report } from '../../../../src/common/model/report.ts';
+import { PROFILES } from '../../../../src/systems/index.ts';
+import { rabbitmq } from '../../../../src/systems/rabbitmq/profile.ts';
+import { redisCluster } from '../../../../src/systems/redis-cluster/profile.ts';
+import { zookeeper } from '../../../../src/systems/zookeeper/profile.ts';
+import { CAPTURES } from '../../../support/captures.ts';
 import { createBlankReport, createLeaderReport } from '../../http/sample-report.ts';
 import {
   answered,
@@ -20,7 +21,6 @@ import {
   capturedReports,
   capturedView,
 } from '../../report/captured-ensemble.ts';
-import { CAPTURES } from '../../support/captures.ts';
 
 const captures = join(CAPTURES, 'zookeeper');
 const moments = readdirSync(captures).flatMap((name) =>

@@ -1,14 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import type { EnsembleView } from '../../../src/model/ensemble.ts';
-import type { PeerResponse } from '../../../src/model/evidence.ts';
 import {
-  PEER_REACHABILITY_STATES,
-  type PeerReachabilityState,
-} from '../../../src/model/vocabulary.ts';
-import { zookeeper } from '../../../src/profiles/zookeeper.ts';
-import { type ConditionAges, updateConditionAges } from '../../../src/quorum/conditions.ts';
+  type ConditionAges,
+  updateConditionAges,
+} from '../../../../src/agent/quorum/conditions.ts';
 import {
   findPartialPartition,
   findPersistentNetworkPartition,
@@ -18,10 +14,17 @@ import {
   type MemberPair,
   type PairReachability,
   type PartialPartition,
-} from '../../../src/quorum/ensemble/partition.ts';
-import { summarizeEnsembleHealth } from '../../../src/quorum/ensemble/summary.ts';
-import { buildEnsembleView } from '../../../src/quorum/ensemble/view.ts';
-import { buildPartitionFindings } from '../../../src/report/findings/ensemble.ts';
+} from '../../../../src/agent/quorum/ensemble/partition.ts';
+import { summarizeEnsembleHealth } from '../../../../src/agent/quorum/ensemble/summary.ts';
+import { buildEnsembleView } from '../../../../src/agent/quorum/ensemble/view.ts';
+import { buildPartitionFindings } from '../../../../src/agent/report/findings/ensemble.ts';
+import type { EnsembleView } from '../../../../src/common/model/ensemble.ts';
+import type { PeerResponse } from '../../../../src/common/model/evidence.ts';
+import {
+  PEER_REACHABILITY_STATES,
+  type PeerReachabilityState,
+} from '../../../../src/common/model/vocabulary.ts';
+import { zookeeper } from '../../../../src/systems/zookeeper/profile.ts';
 import { createLeaderReport } from '../../http/sample-report.ts';
 import { answered } from '../../report/captured-ensemble.ts';
 

@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import '../../support/property-seed.ts';
-import { blocksStop, isStopSafe } from '../../../src/model/stop-checks.ts';
-import { redisSentinel } from '../../../src/profiles/redis-sentinel.ts';
-import { zookeeper } from '../../../src/profiles/zookeeper.ts';
-import { getVoterState } from '../../../src/quorum/ensemble/member-facts.ts';
-import { findSplitBrainRisk } from '../../../src/quorum/ensemble/split-brain.ts';
-import { computeMajorityThreshold } from '../../../src/quorum/members/resolve-members.ts';
-import { assessStop } from '../../../src/quorum/stop/assess-stop.ts';
-import { buildStopFacts } from '../../../src/quorum/stop/stop-facts.ts';
+import '../../../support/property-seed.ts';
+import { getVoterState } from '../../../../src/agent/quorum/ensemble/member-facts.ts';
+import { findSplitBrainRisk } from '../../../../src/agent/quorum/ensemble/split-brain.ts';
+import { computeMajorityThreshold } from '../../../../src/agent/quorum/members/resolve-members.ts';
+import { blocksStop, isStopSafe } from '../../../../src/common/model/stop-checks.ts';
+import { assessStop } from '../../../../src/hold/checks/assess-stop.ts';
+import { buildStopFacts } from '../../../../src/hold/checks/stop-facts.ts';
+import { redisSentinel } from '../../../../src/systems/redis-sentinel/profile.ts';
+import { zookeeper } from '../../../../src/systems/zookeeper/profile.ts';
 import { listCodes } from '../scans.ts';
 import { MEMBER_CONDITIONS, simulate, toAddress } from '../simulated-ensemble.ts';
 

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { PeerQueryResults, PeerResponse } from '../../../src/model/evidence.ts';
-import type { MemberRole, Report } from '../../../src/model/report.ts';
-import { updatePeerReportTimestamps } from '../../../src/quorum/ensemble/report-timing.ts';
-import { toMemberReport } from '../../../src/quorum/ensemble/view.ts';
-import { PEERS, POD } from '../../links/rows.ts';
+import { updatePeerReportTimestamps } from '../../../../src/agent/quorum/ensemble/report-timing.ts';
+import { toMemberReport } from '../../../../src/agent/quorum/ensemble/view.ts';
+import type { PeerQueryResults, PeerResponse } from '../../../../src/common/model/evidence.ts';
+import type { MemberRole, Report } from '../../../../src/common/model/report.ts';
+import { PEERS, POD } from '../../connections/rows.ts';
 import { listByAddress, listCodes, type ScanSequence, startScans } from '../scans.ts';
 import { LEADER, LEARNER } from '../zookeeper-rows.ts';
 

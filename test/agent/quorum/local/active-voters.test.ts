@@ -1,8 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createServerStatus, recordServerStatus } from '../../../src/model/server-status.ts';
-import { elasticsearch } from '../../../src/profiles/elasticsearch.ts';
-import { APP, listens, POD, row } from '../../links/rows.ts';
+import {
+  createServerStatus,
+  recordServerStatus,
+} from '../../../../src/common/model/server-status.ts';
+import { elasticsearch } from '../../../../src/systems/elasticsearch/profile.ts';
+import { APP, listens, POD, row } from '../../connections/rows.ts';
 import { listByAddress, listCodes, scanOnce } from '../scans.ts';
 
 const OTHERS = ['10.9.0.2', '10.9.0.3', '10.9.0.4', '10.9.0.5'] as const;

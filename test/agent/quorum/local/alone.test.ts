@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Profile } from '../../../src/model/profile.ts';
-import type { Report } from '../../../src/model/report.ts';
-import type { EvaluationSettings } from '../../../src/model/settings.ts';
-import type { Socket } from '../../../src/model/socket.ts';
-import { etcd } from '../../../src/profiles/etcd.ts';
-import { rabbitmq } from '../../../src/profiles/rabbitmq.ts';
-import { redisSentinel } from '../../../src/profiles/redis-sentinel.ts';
-import { listens, PEERS, POD, row, unanswered } from '../../links/rows.ts';
+import type { Profile } from '../../../../src/common/model/profile.ts';
+import type { Report } from '../../../../src/common/model/report.ts';
+import type { EvaluationSettings } from '../../../../src/common/model/settings.ts';
+import type { Socket } from '../../../../src/common/model/socket.ts';
+import { etcd } from '../../../../src/systems/etcd/profile.ts';
+import { rabbitmq } from '../../../../src/systems/rabbitmq/profile.ts';
+import { redisSentinel } from '../../../../src/systems/redis-sentinel/profile.ts';
+import { listens, PEERS, POD, row, unanswered } from '../../connections/rows.ts';
 import {
   createSizedEnsemble,
   getFinding,

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { getEnsembleExitCode } from '../../../src/commands/scan/scan.ts';
-import { redisCluster } from '../../../src/profiles/redis-cluster.ts';
-import { listens, POD, row } from '../../links/rows.ts';
+import { getEnsembleExitCode } from '../../../../src/cli/scan/scan.ts';
+import { redisCluster } from '../../../../src/systems/redis-cluster/profile.ts';
+import { listens, POD, row } from '../../connections/rows.ts';
 import { SERVING, srvr } from '../asked-evidence.ts';
 import { listByAddress, scanOnce, startScans } from '../scans.ts';
 

@@ -1,20 +1,20 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Profile } from '../../../src/model/profile.ts';
-import type { Ensemble } from '../../../src/model/settings.ts';
-import type { Socket } from '../../../src/model/socket.ts';
-import { clickhouseKeeper } from '../../../src/profiles/clickhouse-keeper.ts';
-import { consul } from '../../../src/profiles/consul.ts';
-import { elasticsearch } from '../../../src/profiles/elasticsearch.ts';
-import { galera } from '../../../src/profiles/galera.ts';
-import { hazelcast } from '../../../src/profiles/hazelcast.ts';
-import { kafkaKraft } from '../../../src/profiles/kafka-kraft.ts';
-import { nats } from '../../../src/profiles/nats.ts';
-import { rabbitmq } from '../../../src/profiles/rabbitmq.ts';
-import { redisSentinel } from '../../../src/profiles/redis-sentinel.ts';
-import { vault } from '../../../src/profiles/vault.ts';
-import { zookeeper } from '../../../src/profiles/zookeeper.ts';
-import { istioSidecar, listens, PEERS, POD, PROXY, row } from '../../links/rows.ts';
+import type { Profile } from '../../../../src/common/model/profile.ts';
+import type { Ensemble } from '../../../../src/common/model/settings.ts';
+import type { Socket } from '../../../../src/common/model/socket.ts';
+import { clickhouseKeeper } from '../../../../src/systems/clickhouse-keeper/profile.ts';
+import { consul } from '../../../../src/systems/consul/profile.ts';
+import { elasticsearch } from '../../../../src/systems/elasticsearch/profile.ts';
+import { galera } from '../../../../src/systems/galera/profile.ts';
+import { hazelcast } from '../../../../src/systems/hazelcast/profile.ts';
+import { kafkaKraft } from '../../../../src/systems/kafka-kraft/profile.ts';
+import { nats } from '../../../../src/systems/nats/profile.ts';
+import { rabbitmq } from '../../../../src/systems/rabbitmq/profile.ts';
+import { redisSentinel } from '../../../../src/systems/redis-sentinel/profile.ts';
+import { vault } from '../../../../src/systems/vault/profile.ts';
+import { zookeeper } from '../../../../src/systems/zookeeper/profile.ts';
+import { istioSidecar, listens, PEERS, POD, PROXY, row } from '../../connections/rows.ts';
 import {
   createSizedEnsemble,
   getFinding,

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { DnsAnswer } from '../../../src/model/names.ts';
-import { createServerStatus } from '../../../src/model/server-status.ts';
-import { cassandra } from '../../../src/profiles/cassandra.ts';
-import { hazelcast } from '../../../src/profiles/hazelcast.ts';
-import { APP, listens, PEERS, POD, row, unanswered } from '../../links/rows.ts';
+import type { DnsAnswer } from '../../../../src/common/model/names.ts';
+import { createServerStatus } from '../../../../src/common/model/server-status.ts';
+import { cassandra } from '../../../../src/systems/cassandra/profile.ts';
+import { hazelcast } from '../../../../src/systems/hazelcast/profile.ts';
+import { APP, listens, PEERS, POD, row, unanswered } from '../../connections/rows.ts';
 import { answered } from '../../report/captured-ensemble.ts';
 import { peers } from '../asked-evidence.ts';
 import { published } from '../observation.ts';

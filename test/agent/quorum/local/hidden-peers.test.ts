@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Profile } from '../../../src/model/profile.ts';
-import type { Report } from '../../../src/model/report.ts';
-import type { EvaluationSettings } from '../../../src/model/settings.ts';
-import type { Socket } from '../../../src/model/socket.ts';
-import { kafkaKraft } from '../../../src/profiles/kafka-kraft.ts';
-import { STATE_BEFORE_FIRST_SCAN } from '../../../src/quorum/state.ts';
-import { assessMemberHealth } from '../../../src/report/assess.ts';
+import { STATE_BEFORE_FIRST_SCAN } from '../../../../src/agent/quorum/state.ts';
+import { assessMemberHealth } from '../../../../src/agent/report/assess.ts';
+import type { Profile } from '../../../../src/common/model/profile.ts';
+import type { Report } from '../../../../src/common/model/report.ts';
+import type { EvaluationSettings } from '../../../../src/common/model/settings.ts';
+import type { Socket } from '../../../../src/common/model/socket.ts';
+import { kafkaKraft } from '../../../../src/systems/kafka-kraft/profile.ts';
 import {
   buildTable,
   istioSidecar,
@@ -17,8 +17,8 @@ import {
   PROXY,
   row,
   unanswered,
-} from '../../links/rows.ts';
-import { withTcpInfo } from '../../links/tcp-info.ts';
+} from '../../connections/rows.ts';
+import { withTcpInfo } from '../../connections/tcp-info.ts';
 import { observe } from '../observation.ts';
 import { createSizedEnsemble, listCodes, ONE_SHOT, scanOnce, startScans } from '../scans.ts';
 import { LEARNER, LOOKING, PEER } from '../zookeeper-rows.ts';

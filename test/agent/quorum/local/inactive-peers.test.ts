@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { deriveStatusFromHttpResponses } from '../../../src/collectors/server/http-rules.ts';
-import { recordServerStatus } from '../../../src/model/server-status.ts';
-import { etcd } from '../../../src/profiles/etcd.ts';
-import { buildTable, listens, PEERS, POD, row } from '../../links/rows.ts';
-import { withTcpInfo } from '../../links/tcp-info.ts';
+import { deriveStatusFromHttpResponses } from '../../../../src/agent/evidence/server/http-rules.ts';
+import { recordServerStatus } from '../../../../src/common/model/server-status.ts';
+import { etcd } from '../../../../src/systems/etcd/profile.ts';
+import { buildTable, listens, PEERS, POD, row } from '../../connections/rows.ts';
+import { withTcpInfo } from '../../connections/tcp-info.ts';
 import { startScans } from '../scans.ts';
 
 const [FIRST, SECOND] = PEERS;

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { PeerQueryHistory, PeerResponse } from '../../../src/model/evidence.ts';
 import {
   EMPTY_PEER_HISTORY,
   type RequestHistoryByPeer,
   recordPeerReachable,
   recordPeerResponse,
-} from '../../../src/quorum/connections/reachability.ts';
-import { toMemberReport } from '../../../src/quorum/ensemble/view.ts';
-import { detectIsolationFromPeerTimeouts } from '../../../src/quorum/local/isolation.ts';
+} from '../../../../src/agent/quorum/connections/reachability.ts';
+import { toMemberReport } from '../../../../src/agent/quorum/ensemble/view.ts';
+import { detectIsolationFromPeerTimeouts } from '../../../../src/agent/quorum/local/isolation.ts';
+import type { PeerQueryHistory, PeerResponse } from '../../../../src/common/model/evidence.ts';
 import { createLeaderReport } from '../../http/sample-report.ts';
 
 const ANSWERED: PeerResponse = {

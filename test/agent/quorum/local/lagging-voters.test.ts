@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { MemberReport } from '../../../src/model/evidence.ts';
-import type { Report } from '../../../src/model/report.ts';
+import { toMemberReport } from '../../../../src/agent/quorum/ensemble/view.ts';
+import type { MemberReport } from '../../../../src/common/model/evidence.ts';
+import type { Report } from '../../../../src/common/model/report.ts';
 import {
   createServerStatus,
   recordServerStatus,
   type ServerStatus,
-} from '../../../src/model/server-status.ts';
-import type { Socket } from '../../../src/model/socket.ts';
-import { kafkaKraft } from '../../../src/profiles/kafka-kraft.ts';
-import { toMemberReport } from '../../../src/quorum/ensemble/view.ts';
-import { listens, PEERS, POD, row } from '../../links/rows.ts';
+} from '../../../../src/common/model/server-status.ts';
+import type { Socket } from '../../../../src/common/model/socket.ts';
+import { kafkaKraft } from '../../../../src/systems/kafka-kraft/profile.ts';
+import { listens, PEERS, POD, row } from '../../connections/rows.ts';
 import { peers } from '../asked-evidence.ts';
 import { listCodes, scanOnce } from '../scans.ts';
 

@@ -1,17 +1,20 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readDeclaredPorts } from '../../../src/cli/profiles/from-settings.ts';
+import { toMemberReport } from '../../../../src/agent/quorum/ensemble/view.ts';
+import { readDeclaredPorts } from '../../../../src/cli/shared/from-settings.ts';
+import type { Report } from '../../../../src/common/model/report.ts';
+import {
+  createServerStatus,
+  recordServerStatus,
+} from '../../../../src/common/model/server-status.ts';
+import type { Socket } from '../../../../src/common/model/socket.ts';
+import { formatPorts, overridePorts } from '../../../../src/systems/index.ts';
 import {
   parseMembersFile,
   resolveConfigFilePorts,
-} from '../../../src/collectors/zookeeper/parse-members-file.ts';
-import type { Report } from '../../../src/model/report.ts';
-import { createServerStatus, recordServerStatus } from '../../../src/model/server-status.ts';
-import type { Socket } from '../../../src/model/socket.ts';
-import { formatPorts, overridePorts } from '../../../src/profiles/index.ts';
-import { zookeeper } from '../../../src/profiles/zookeeper.ts';
-import { toMemberReport } from '../../../src/quorum/ensemble/view.ts';
-import { listens, member, row, unanswered } from '../../links/rows.ts';
+} from '../../../../src/systems/zookeeper/members/parse-members-file.ts';
+import { zookeeper } from '../../../../src/systems/zookeeper/profile.ts';
+import { listens, member, row, unanswered } from '../../connections/rows.ts';
 import { peers } from '../asked-evidence.ts';
 import { scanOnce } from '../scans.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Ensemble } from '../../../src/model/settings.ts';
-import type { Socket } from '../../../src/model/socket.ts';
+import type { Ensemble } from '../../../../src/common/model/settings.ts';
+import type { Socket } from '../../../../src/common/model/socket.ts';
 import {
   APP,
   istioSidecar,
@@ -12,7 +12,7 @@ import {
   PROXY,
   row,
   unanswered,
-} from '../../links/rows.ts';
+} from '../../connections/rows.ts';
 import { type ObservationOverrides, published, unpublished } from '../observation.ts';
 import {
   createSizedEnsemble,

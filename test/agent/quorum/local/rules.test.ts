@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Profile } from '../../../src/model/profile.ts';
-import type { Report } from '../../../src/model/report.ts';
-import type { Socket, SocketTable } from '../../../src/model/socket.ts';
-import { cassandra } from '../../../src/profiles/cassandra.ts';
-import { consul } from '../../../src/profiles/consul.ts';
-import { elasticsearch } from '../../../src/profiles/elasticsearch.ts';
-import { etcd } from '../../../src/profiles/etcd.ts';
-import { kafkaKraft } from '../../../src/profiles/kafka-kraft.ts';
-import { nifi } from '../../../src/profiles/nifi.ts';
-import { rabbitmq } from '../../../src/profiles/rabbitmq.ts';
-import { redisCluster } from '../../../src/profiles/redis-cluster.ts';
-import { vault } from '../../../src/profiles/vault.ts';
+import type { Profile } from '../../../../src/common/model/profile.ts';
+import type { Report } from '../../../../src/common/model/report.ts';
+import type { Socket, SocketTable } from '../../../../src/common/model/socket.ts';
+import { cassandra } from '../../../../src/systems/cassandra/profile.ts';
+import { consul } from '../../../../src/systems/consul/profile.ts';
+import { elasticsearch } from '../../../../src/systems/elasticsearch/profile.ts';
+import { etcd } from '../../../../src/systems/etcd/profile.ts';
+import { kafkaKraft } from '../../../../src/systems/kafka-kraft/profile.ts';
+import { nifi } from '../../../../src/systems/nifi/profile.ts';
+import { rabbitmq } from '../../../../src/systems/rabbitmq/profile.ts';
+import { redisCluster } from '../../../../src/systems/redis-cluster/profile.ts';
+import { vault } from '../../../../src/systems/vault/profile.ts';
 import {
   buildTable,
   istioSidecar,
@@ -22,8 +22,8 @@ import {
   PROXY,
   row,
   unanswered,
-} from '../../links/rows.ts';
-import { withTcpInfo } from '../../links/tcp-info.ts';
+} from '../../connections/rows.ts';
+import { withTcpInfo } from '../../connections/tcp-info.ts';
 import { listByAddress, listCodes, repeatScan, runScans, scanOnce, startScans } from '../scans.ts';
 
 const [FIRST, SECOND] = PEERS;

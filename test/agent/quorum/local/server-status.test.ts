@@ -1,24 +1,24 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Report } from '../../../src/model/report.ts';
+import {
+  compareVoterLists,
+  preferServerReportedMembers,
+} from '../../../../src/agent/quorum/members/server-voters.ts';
+import type { Report } from '../../../../src/common/model/report.ts';
 import {
   createServerStatus,
   recordServerStatus,
   type ServerState,
   type ServerStatus,
   type TrackedServerStatus,
-} from '../../../src/model/server-status.ts';
-import type { Ensemble } from '../../../src/model/settings.ts';
-import type { TcpInfo } from '../../../src/model/socket.ts';
-import { elasticsearch } from '../../../src/profiles/elasticsearch.ts';
-import { opensearch } from '../../../src/profiles/opensearch.ts';
-import { vault } from '../../../src/profiles/vault.ts';
-import {
-  compareVoterLists,
-  preferServerReportedMembers,
-} from '../../../src/quorum/members/server-voters.ts';
-import { APP, buildTable, listens, member, PEERS, POD, row } from '../../links/rows.ts';
-import { withTcpInfo } from '../../links/tcp-info.ts';
+} from '../../../../src/common/model/server-status.ts';
+import type { Ensemble } from '../../../../src/common/model/settings.ts';
+import type { TcpInfo } from '../../../../src/common/model/socket.ts';
+import { elasticsearch } from '../../../../src/systems/elasticsearch/profile.ts';
+import { opensearch } from '../../../../src/systems/opensearch/profile.ts';
+import { vault } from '../../../../src/systems/vault/profile.ts';
+import { APP, buildTable, listens, member, PEERS, POD, row } from '../../connections/rows.ts';
+import { withTcpInfo } from '../../connections/tcp-info.ts';
 import { type ObservationOverrides, observe, published } from '../observation.ts';
 import { getFinding, listByName, ONE_SHOT, scanOnce, startScans } from '../scans.ts';
 import { LEADER, LEARNER, PEER } from '../zookeeper-rows.ts';

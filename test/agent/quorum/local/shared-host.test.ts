@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { listens, row } from '../../links/rows.ts';
+import { listens, row } from '../../connections/rows.ts';
 import {
   getLastReport,
   listByAddress,

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Report } from '../../../src/model/report.ts';
-import type { Socket } from '../../../src/model/socket.ts';
-import { kafkaKraft } from '../../../src/profiles/kafka-kraft.ts';
-import { listens, member, POD, row } from '../../links/rows.ts';
+import type { Report } from '../../../../src/common/model/report.ts';
+import type { Socket } from '../../../../src/common/model/socket.ts';
+import { kafkaKraft } from '../../../../src/systems/kafka-kraft/profile.ts';
+import { listens, member, POD, row } from '../../connections/rows.ts';
 import { SERVING, srvr } from '../asked-evidence.ts';
 import { published, unpublished } from '../observation.ts';
 import { listByAddress, listByName, listCodes, startScans } from '../scans.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Ensemble } from '../../../src/model/settings.ts';
-import type { VoteWeights } from '../../../src/model/vote-weights.ts';
-import { listens, POD, PROXY, row } from '../../links/rows.ts';
+import type { Ensemble } from '../../../../src/common/model/settings.ts';
+import type { VoteWeights } from '../../../../src/common/model/vote-weights.ts';
+import { listens, POD, PROXY, row } from '../../connections/rows.ts';
 import { peers, SERVING, silent, srvr } from '../asked-evidence.ts';
 import { getCheckStatus, getFinding, listByAddress, listCodes, scanOnce } from '../scans.ts';
 import { LEADER, LOOKING, OTHER, PEER } from '../zookeeper-rows.ts';

@@ -1,10 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { NO_QUERY_RESULTS } from '../../../src/model/evidence.ts';
-import { createServerStatus, recordServerStatus } from '../../../src/model/server-status.ts';
-import type { Ensemble } from '../../../src/model/settings.ts';
-import { redisCluster } from '../../../src/profiles/redis-cluster.ts';
-import { listens, PEERS, POD, row } from '../../links/rows.ts';
+import { NO_QUERY_RESULTS } from '../../../../src/common/model/evidence.ts';
+import {
+  createServerStatus,
+  recordServerStatus,
+} from '../../../../src/common/model/server-status.ts';
+import type { Ensemble } from '../../../../src/common/model/settings.ts';
+import { redisCluster } from '../../../../src/systems/redis-cluster/profile.ts';
+import { listens, PEERS, POD, row } from '../../connections/rows.ts';
 import { listByAddress, scanOnce } from '../scans.ts';
 
 const ANNOUNCED = ['192.0.2.2', '192.0.2.3'];

@@ -1,19 +1,19 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { listObservers, listOtherMembers } from '../../../src/agent/current-members.ts';
-import { parsePeerReportResponse } from '../../../src/collectors/peer-report.ts';
-import { NO_QUERY_RESULTS, type QueryResults } from '../../../src/model/evidence.ts';
+import { parsePeerReportResponse } from '../../../../src/agent/evidence/peers/peer-report.ts';
+import { listObservers, listOtherMembers } from '../../../../src/agent/loop/current-members.ts';
+import {
+  describeMembersForPeers,
+  rememberLeaderMembers,
+} from '../../../../src/agent/quorum/members/leader-members.ts';
+import { NO_QUERY_RESULTS, type QueryResults } from '../../../../src/common/model/evidence.ts';
 import {
   createServerStatus,
   recordServerStatus,
   type ServerStatus,
-} from '../../../src/model/server-status.ts';
-import { SCHEMA_VERSION } from '../../../src/model/vocabulary.ts';
-import {
-  describeMembersForPeers,
-  rememberLeaderMembers,
-} from '../../../src/quorum/members/leader-members.ts';
-import { POD } from '../../links/rows.ts';
+} from '../../../../src/common/model/server-status.ts';
+import { SCHEMA_VERSION } from '../../../../src/common/model/vocabulary.ts';
+import { POD } from '../../connections/rows.ts';
 import { peers } from '../asked-evidence.ts';
 import { listByAddress } from '../scans.ts';
 import { OTHER, PEER } from '../zookeeper-rows.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { DnsAnswer, PodIdentity } from '../../../src/model/names.ts';
-import type { EvaluationSettings } from '../../../src/model/settings.ts';
-import { resolveMembers } from '../../../src/quorum/members/resolve-members.ts';
-import { POD, row } from '../../links/rows.ts';
+import { resolveMembers } from '../../../../src/agent/quorum/members/resolve-members.ts';
+import type { DnsAnswer, PodIdentity } from '../../../../src/common/model/names.ts';
+import type { EvaluationSettings } from '../../../../src/common/model/settings.ts';
+import { POD, row } from '../../connections/rows.ts';
 import { published, unpublished } from '../observation.ts';
 import {
   getCheckStatus,

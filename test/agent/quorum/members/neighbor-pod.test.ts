@@ -1,11 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { DnsAnswer } from '../../../src/model/names.ts';
-import { createServerStatus, recordServerStatus } from '../../../src/model/server-status.ts';
-import type { Ensemble } from '../../../src/model/settings.ts';
-import { etcd } from '../../../src/profiles/etcd.ts';
-import { hazelcast } from '../../../src/profiles/hazelcast.ts';
-import { listens, PEERS, POD } from '../../links/rows.ts';
+import type { DnsAnswer } from '../../../../src/common/model/names.ts';
+import {
+  createServerStatus,
+  recordServerStatus,
+} from '../../../../src/common/model/server-status.ts';
+import type { Ensemble } from '../../../../src/common/model/settings.ts';
+import { etcd } from '../../../../src/systems/etcd/profile.ts';
+import { hazelcast } from '../../../../src/systems/hazelcast/profile.ts';
+import { listens, PEERS, POD } from '../../connections/rows.ts';
 import { published, unpublished } from '../observation.ts';
 import { createSizedEnsemble, getLastReport, repeatScan } from '../scans.ts';
 

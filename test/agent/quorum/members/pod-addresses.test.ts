@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { EvaluationSettings } from '../../../src/model/settings.ts';
-import type { Socket } from '../../../src/model/socket.ts';
-import { listPodAddresses } from '../../../src/quorum/members/pod-addresses.ts';
-import { buildTable, listens, member, POD, PROXY, row } from '../../links/rows.ts';
+import { listPodAddresses } from '../../../../src/agent/quorum/members/pod-addresses.ts';
+import type { EvaluationSettings } from '../../../../src/common/model/settings.ts';
+import type { Socket } from '../../../../src/common/model/socket.ts';
+import { buildTable, listens, member, POD, PROXY, row } from '../../connections/rows.ts';
 import { type ObservationOverrides, observe } from '../observation.ts';
 import {
   createSizedEnsemble,

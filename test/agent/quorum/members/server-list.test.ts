@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { listOtherMembers } from '../../../src/agent/current-members.ts';
-import { type MemberReport, NO_QUERY_RESULTS } from '../../../src/model/evidence.ts';
-import { createMemberReport } from '../../../src/model/member-report.ts';
-import type { DnsAnswer } from '../../../src/model/names.ts';
+import { listOtherMembers } from '../../../../src/agent/loop/current-members.ts';
+import { type MemberReport, NO_QUERY_RESULTS } from '../../../../src/common/model/evidence.ts';
+import { createMemberReport } from '../../../../src/common/model/member-report.ts';
+import type { DnsAnswer } from '../../../../src/common/model/names.ts';
 import {
   createServerStatus,
   recordServerStatus,
   type ServerStatus,
-} from '../../../src/model/server-status.ts';
-import type { Ensemble } from '../../../src/model/settings.ts';
-import { listens, member, POD } from '../../links/rows.ts';
+} from '../../../../src/common/model/server-status.ts';
+import type { Ensemble } from '../../../../src/common/model/settings.ts';
+import { listens, member, POD } from '../../connections/rows.ts';
 import { peers, silent } from '../asked-evidence.ts';
 import { published, unpublished } from '../observation.ts';
 import {

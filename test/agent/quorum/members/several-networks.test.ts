@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseMembershipZnode } from '../../../src/collectors/zookeeper/config-node.ts';
-import type { Report } from '../../../src/model/report.ts';
+import type { Report } from '../../../../src/common/model/report.ts';
 import {
   createServerStatus,
   recordServerStatus,
   type ServerStatus,
-} from '../../../src/model/server-status.ts';
-import { serverStatusSchema } from '../../../src/model/server-status-schema.ts';
-import type { Socket } from '../../../src/model/socket.ts';
-import { listens, row } from '../../links/rows.ts';
+} from '../../../../src/common/model/server-status.ts';
+import { serverStatusSchema } from '../../../../src/common/model/server-status-schema.ts';
+import type { Socket } from '../../../../src/common/model/socket.ts';
+import { parseMembershipZnode } from '../../../../src/systems/zookeeper/status/config-node.ts';
+import { listens, row } from '../../connections/rows.ts';
 import { published } from '../observation.ts';
 import { getFinding, getLastReport, listByAddress, repeatScan, scanOnce } from '../scans.ts';
 

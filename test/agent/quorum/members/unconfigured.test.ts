@@ -1,12 +1,15 @@
 // A sidecar without a member list takes the voters from servers that have no lasting list either.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Profile } from '../../../src/model/profile.ts';
-import { createServerStatus, recordServerStatus } from '../../../src/model/server-status.ts';
-import { elasticsearch } from '../../../src/profiles/elasticsearch.ts';
-import { etcd } from '../../../src/profiles/etcd.ts';
-import { redisSentinel } from '../../../src/profiles/redis-sentinel.ts';
-import { APP, listens, POD, row } from '../../links/rows.ts';
+import type { Profile } from '../../../../src/common/model/profile.ts';
+import {
+  createServerStatus,
+  recordServerStatus,
+} from '../../../../src/common/model/server-status.ts';
+import { elasticsearch } from '../../../../src/systems/elasticsearch/profile.ts';
+import { etcd } from '../../../../src/systems/etcd/profile.ts';
+import { redisSentinel } from '../../../../src/systems/redis-sentinel/profile.ts';
+import { APP, listens, POD, row } from '../../connections/rows.ts';
 import { scanOnce } from '../scans.ts';
 
 const [SECOND, THIRD, FOURTH] = ['10.9.0.2', '10.9.0.3', '10.9.0.4'];

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { DnsAnswer, PodIdentity } from '../../../src/model/names.ts';
-import type { EvaluationSettings } from '../../../src/model/settings.ts';
-import type { Socket } from '../../../src/model/socket.ts';
-import { member, row } from '../../links/rows.ts';
+import type { DnsAnswer, PodIdentity } from '../../../../src/common/model/names.ts';
+import type { EvaluationSettings } from '../../../../src/common/model/settings.ts';
+import type { Socket } from '../../../../src/common/model/socket.ts';
+import { member, row } from '../../connections/rows.ts';
 import { srvr } from '../asked-evidence.ts';
 import { published, unpublished } from '../observation.ts';
 import { getFinding, listByName, listCodes, type ScanSequence, startScans } from '../scans.ts';

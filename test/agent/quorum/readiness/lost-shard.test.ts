@@ -1,13 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { PeerResponse } from '../../../src/model/evidence.ts';
-import type { DnsAnswer } from '../../../src/model/names.ts';
-import type { Report } from '../../../src/model/report.ts';
-import { createServerStatus, type ServerStatus } from '../../../src/model/server-status.ts';
-import type { PodManagementPolicy } from '../../../src/model/settings.ts';
-import { redisCluster } from '../../../src/profiles/redis-cluster.ts';
-import { toMemberReport } from '../../../src/quorum/ensemble/view.ts';
-import { listens, row } from '../../links/rows.ts';
+import { toMemberReport } from '../../../../src/agent/quorum/ensemble/view.ts';
+import type { PeerResponse } from '../../../../src/common/model/evidence.ts';
+import type { DnsAnswer } from '../../../../src/common/model/names.ts';
+import type { Report } from '../../../../src/common/model/report.ts';
+import {
+  createServerStatus,
+  type ServerStatus,
+} from '../../../../src/common/model/server-status.ts';
+import type { PodManagementPolicy } from '../../../../src/common/model/settings.ts';
+import { redisCluster } from '../../../../src/systems/redis-cluster/profile.ts';
+import { listens, row } from '../../connections/rows.ts';
 import { peers } from '../asked-evidence.ts';
 import { published } from '../observation.ts';
 import { listByName, startScans } from '../scans.ts';

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { DnsAnswer, PodIdentity } from '../../../src/model/names.ts';
-import type { PodManagementPolicy } from '../../../src/model/settings.ts';
-import type { Socket } from '../../../src/model/socket.ts';
 import {
   findMissingPodBlockedByReadiness,
   INITIAL_MISSING_POD_STATE,
   type MissingPodInput,
-} from '../../../src/quorum/readiness/missing-pod.ts';
-import { member, row } from '../../links/rows.ts';
+} from '../../../../src/agent/quorum/readiness/missing-pod.ts';
+import type { DnsAnswer, PodIdentity } from '../../../../src/common/model/names.ts';
+import type { PodManagementPolicy } from '../../../../src/common/model/settings.ts';
+import type { Socket } from '../../../../src/common/model/socket.ts';
+import { member, row } from '../../connections/rows.ts';
 import { published, unpublished } from '../observation.ts';
 import { listByName, type ScanSequence, startScans } from '../scans.ts';
 

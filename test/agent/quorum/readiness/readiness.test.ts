@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { DnsAnswer } from '../../../src/model/names.ts';
-import type { Ensemble, EvaluationSettings } from '../../../src/model/settings.ts';
-import type { Socket } from '../../../src/model/socket.ts';
-import { member, PEERS, POD, row, unanswered } from '../../links/rows.ts';
+import type { DnsAnswer } from '../../../../src/common/model/names.ts';
+import type { Ensemble, EvaluationSettings } from '../../../../src/common/model/settings.ts';
+import type { Socket } from '../../../../src/common/model/socket.ts';
+import { member, PEERS, POD, row, unanswered } from '../../connections/rows.ts';
 import { SERVING, srvr } from '../asked-evidence.ts';
 import { type ObservationOverrides, published, unpublished } from '../observation.ts';
 import {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { DnsAnswer } from '../../../src/model/names.ts';
-import { POD } from '../../links/rows.ts';
+import type { DnsAnswer } from '../../../../src/common/model/names.ts';
+import { POD } from '../../connections/rows.ts';
 import { published } from '../observation.ts';
 import { listByName, startScans } from '../scans.ts';
 import { LOOKING } from '../zookeeper-rows.ts';

@@ -2,17 +2,17 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { parsePods, parseStatefulSetObjects } from '../../../../src/cli/kubernetes/objects.ts';
+import { parsePods, parseStatefulSetObjects } from '../../../../src/cli/kubectl/objects.ts';
+import { readRolloutArguments } from '../../../../src/cli/rollout/arguments.ts';
 import { createRolloutClusterClient } from '../../../../src/cli/rollout/cluster.ts';
 import { chooseNextStep } from '../../../../src/cli/rollout/plan.ts';
 import { isAccepted } from '../../../../src/cli/rollout/risks.ts';
 import { selectPods } from '../../../../src/cli/rollout/selection.ts';
 import { findSlowElectionRefusal } from '../../../../src/cli/rollout/slow-elections.ts';
 import { listPlanWarnings } from '../../../../src/cli/rollout/warnings.ts';
-import { readRolloutArguments } from '../../../../src/commands/rollout/arguments.ts';
 import { CAPTURES } from '../../../support/captures.ts';
+import { serveSentinels } from '../../../systems/redis-sentinel/fake-sentinels.ts';
 import { buildCluster } from '../../rollout/fake-rollout.ts';
-import { serveSentinels } from '../../rollout/handover/fake-sentinels.ts';
 import {
   createFakeDependencies,
   createStatefulSet,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parsePods } from '../../../../src/cli/kubernetes/objects.ts';
-import { ADDRESSES } from '../../../commands/scan/captures.ts';
+import { parsePods } from '../../../../src/cli/kubectl/objects.ts';
+import { ADDRESSES } from '../../scan/captures.ts';
 import {
   diagnoseAsJson,
   loadCapturedCluster,

@@ -2,11 +2,11 @@
 
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { isChange } from '../../../../src/cli/inspection/analyze/change-ranking.ts';
-import type { EnsembleDiagnosis } from '../../../../src/cli/inspection/analyze/schema.ts';
-import type { ChangeHistory } from '../../../../src/cli/inspection/collect/change-history.ts';
-import type { CollectedPod } from '../../../../src/cli/inspection/collect/collection.ts';
-import { PROFILES_WITH_LOGS } from '../../../../src/profiles/logs/index.ts';
+import { isChange } from '../../../../src/cli/diagnose/analyze/change-ranking.ts';
+import type { EnsembleDiagnosis } from '../../../../src/cli/diagnose/analyze/schema.ts';
+import type { ChangeHistory } from '../../../../src/cli/diagnose/collect/change-history.ts';
+import type { CollectedPod } from '../../../../src/cli/diagnose/collect/collection.ts';
+import { PROFILES_WITH_LOGS } from '../../../../src/systems/logs.ts';
 import { listPlanCommands } from './plan-commands.ts';
 import { diagnoseSaved, loadSaved } from './saved-diagnosis.ts';
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { ADDRESSES } from '../../../commands/scan/captures.ts';
+import { ADDRESSES } from '../../scan/captures.ts';
 import {
   createTempFolder,
   diagnoseAsJson,

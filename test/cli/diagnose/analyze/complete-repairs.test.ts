@@ -1,7 +1,7 @@
 // Release 0.9.0 saved these incidents, and its advice restarted the only copy or omitted a restart.
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { formatDiagnosis } from '../../../../src/commands/diagnose/format.ts';
+import { formatDiagnosis } from '../../../../src/cli/diagnose/format.ts';
 import { diagnoseSaved } from './saved-diagnosis.ts';
 
 /** Returns each printed command without its namespace, after the number of its step. */

@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { diagnosisSchema } from '../../../../src/cli/inspection/analyze/schema.ts';
+import { diagnosisSchema } from '../../../../src/cli/diagnose/analyze/schema.ts';
 import { createTempFolder, runDiagnoseWith } from '../fake-cluster.ts';
 
 const CODE = 'listener-address-mismatch';

@@ -1,5 +1,5 @@
-import { ADDRESSES } from '../../../commands/scan/captures.ts';
-import { createLeaderReport } from '../../../http/sample-report.ts';
+import { createLeaderReport } from '../../../agent/http/sample-report.ts';
+import { ADDRESSES } from '../../scan/captures.ts';
 import {
   type FakeCluster,
   loadCapturedCluster,

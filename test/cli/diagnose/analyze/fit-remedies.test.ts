@@ -1,10 +1,10 @@
 // Release 0.8.0 saved the incident. The logs of zk-0 and zk-1 are corrupt, and zk-2 has all data.
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { analyzeEnsemble } from '../../../../src/cli/inspection/analyze/analyze.ts';
-import type { CollectedPod } from '../../../../src/cli/inspection/collect/collection.ts';
-import { parseCollectedData } from '../../../../src/cli/inspection/decode.ts';
-import { PROFILES } from '../../../../src/profiles/index.ts';
+import { analyzeEnsemble } from '../../../../src/cli/diagnose/analyze/analyze.ts';
+import type { CollectedPod } from '../../../../src/cli/diagnose/collect/collection.ts';
+import { parseCollectedData } from '../../../../src/cli/diagnose/decode.ts';
+import { PROFILES } from '../../../../src/systems/index.ts';
 import { diagnoseSaved, loadSaved, NO_OVERRIDES } from './saved-diagnosis.ts';
 
 const INCIDENT = 'two-corrupt-logs';

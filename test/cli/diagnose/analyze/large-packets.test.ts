@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ADDRESSES } from '../../../commands/scan/captures.ts';
-import { APP, listens, row } from '../../../links/rows.ts';
-import { fileText } from '../../../sockets/kernel-text.ts';
+import { APP, listens, row } from '../../../agent/connections/rows.ts';
+import { fileText } from '../../../agent/sockets/kernel-text.ts';
 import { buildCluster, writeProcFolder } from '../../rollout/fake-rollout.ts';
+import { ADDRESSES } from '../../scan/captures.ts';
 import { diagnoseAsJson } from '../fake-cluster.ts';
 
 const [FIRST, SECOND, LEADER] = ADDRESSES;

@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { selectPlan } from '../../../../src/cli/inspection/analyze/plan.ts';
-import type { CollectedPod } from '../../../../src/cli/inspection/collect/collection.ts';
+import { selectPlan } from '../../../../src/cli/diagnose/analyze/plan.ts';
+import type { CollectedPod } from '../../../../src/cli/diagnose/collect/collection.ts';
 import { diagnoseSaved } from './saved-diagnosis.ts';
 
 const MINUTE_MS = 60_000;

@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { EnsembleDiagnosis } from '../../../../src/cli/inspection/analyze/schema.ts';
-import type { CollectedPod } from '../../../../src/cli/inspection/collect/collection.ts';
-import { analyzeCollectedData } from '../../../../src/cli/inspection/inspect.ts';
-import { formatDiagnosis } from '../../../../src/commands/diagnose/format.ts';
+import type { EnsembleDiagnosis } from '../../../../src/cli/diagnose/analyze/schema.ts';
+import type { CollectedPod } from '../../../../src/cli/diagnose/collect/collection.ts';
+import { formatDiagnosis } from '../../../../src/cli/diagnose/format.ts';
+import { analyzeCollectedData } from '../../../../src/cli/diagnose/inspect.ts';
 import { listPlanCommands } from './plan-commands.ts';
 import { diagnoseSaved, loadSaved, NO_OVERRIDES } from './saved-diagnosis.ts';
 

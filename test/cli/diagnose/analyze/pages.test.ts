@@ -4,16 +4,16 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { buildRuleFile } from '../../../../deploy/generate/prometheus/rules.ts';
 import { DEFAULT_SETTINGS } from '../../../../deploy/generate/prometheus/settings.ts';
-import type { CollectedPod } from '../../../../src/cli/inspection/collect/collection.ts';
+import type { CollectedPod } from '../../../../src/cli/diagnose/collect/collection.ts';
 import {
   readLastHealthyStart,
   type SidecarState,
-} from '../../../../src/cli/inspection/collect/sidecar-state.ts';
-import { formatEnsembleTable } from '../../../../src/commands/shared/ensemble-table.ts';
-import type { MemberReport } from '../../../../src/model/evidence.ts';
-import { FINDING_CODES, type FindingDefinition } from '../../../../src/problems/findings.ts';
-import { OUTAGE_REASONS } from '../../../../src/problems/outage-reasons.ts';
-import { SERVER_REFUSALS } from '../../../../src/problems/write-effects.ts';
+} from '../../../../src/cli/diagnose/collect/sidecar-state.ts';
+import { formatEnsembleTable } from '../../../../src/cli/shared/ensemble-table.ts';
+import type { MemberReport } from '../../../../src/common/model/evidence.ts';
+import { FINDING_CODES, type FindingDefinition } from '../../../../src/common/problems/findings.ts';
+import { OUTAGE_REASONS } from '../../../../src/common/problems/outage-reasons.ts';
+import { SERVER_REFUSALS } from '../../../../src/common/problems/write-effects.ts';
 import { diagnoseAsJson } from '../fake-cluster.ts';
 import { addSidecar, createFinding } from './fake-sidecar.ts';
 import { diagnoseSaved } from './saved-diagnosis.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { findPartialPartitionCause } from '../../../../src/cli/inspection/analyze/causes/network-causes.ts';
-import type { NetworkPath } from '../../../../src/cli/inspection/analyze/schema.ts';
-import { zookeeper } from '../../../../src/profiles/zookeeper.ts';
+import { findPartialPartitionCause } from '../../../../src/cli/diagnose/analyze/causes/network-causes.ts';
+import type { NetworkPath } from '../../../../src/cli/diagnose/analyze/schema.ts';
+import { zookeeper } from '../../../../src/systems/zookeeper/profile.ts';
 
 const context = { profile: zookeeper, hasQuorum: true };
 

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { findPartitionedGroups } from '../../../../src/cli/inspection/analyze/causes/network-causes.ts';
+import { createProcNetTcpParser } from '../../../../src/agent/sockets/proc.ts';
+import { findPartitionedGroups } from '../../../../src/cli/diagnose/analyze/causes/network-causes.ts';
 import {
   analyzeNetworkPaths,
   type NetworkPathEndpoint,
-} from '../../../../src/cli/inspection/analyze/paths.ts';
-import type { Socket, TcpState } from '../../../../src/model/socket.ts';
-import { createProcNetTcpParser } from '../../../../src/sockets/proc.ts';
+} from '../../../../src/cli/diagnose/analyze/paths.ts';
+import type { Socket, TcpState } from '../../../../src/common/model/socket.ts';
 
 const EMPTY = createProcNetTcpParser({
   watched: { counted: [], peer: [], capture: [], markers: [] },

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ADDRESSES } from '../../../commands/scan/captures.ts';
+import { ADDRESSES } from '../../scan/captures.ts';
 import {
   createStatefulSet,
   createTempFolder,

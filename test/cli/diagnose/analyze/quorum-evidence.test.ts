@@ -2,7 +2,7 @@
 // `diagnose` has none. CLUSTER FAILOVER FORCE needs a majority of the masters, and TAKEOVER does not.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { CollectedPod } from '../../../../src/cli/inspection/collect/collection.ts';
+import type { CollectedPod } from '../../../../src/cli/diagnose/collect/collection.ts';
 import { diagnoseSaved } from './saved-diagnosis.ts';
 
 type Edit = (member: CollectedPod) => CollectedPod;

@@ -2,12 +2,12 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { isChange } from '../../../../src/cli/inspection/analyze/change-ranking.ts';
-import type { CollectedPod } from '../../../../src/cli/inspection/collect/collection.ts';
-import { EMPTY_POD_DETAILS } from '../../../../src/cli/inspection/collect/pod-details.ts';
-import { formatDiagnosis } from '../../../../src/commands/diagnose/format.ts';
-import type { ServerStatus } from '../../../../src/model/server-status.ts';
-import { formatFindingRemedy } from '../../../../src/problems/finding-remedies.ts';
+import { isChange } from '../../../../src/cli/diagnose/analyze/change-ranking.ts';
+import type { CollectedPod } from '../../../../src/cli/diagnose/collect/collection.ts';
+import { EMPTY_POD_DETAILS } from '../../../../src/cli/diagnose/collect/pod-details.ts';
+import { formatDiagnosis } from '../../../../src/cli/diagnose/format.ts';
+import type { ServerStatus } from '../../../../src/common/model/server-status.ts';
+import { formatFindingRemedy } from '../../../../src/common/problems/finding-remedies.ts';
 import { diagnoseSaved } from './saved-diagnosis.ts';
 
 const FORMAT = { colour: false, width: 2_000 };

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ADDRESSES } from '../../../commands/scan/captures.ts';
 import { runRollout } from '../../rollout/fake-rollout.ts';
+import { ADDRESSES } from '../../scan/captures.ts';
 import {
   createStatefulSet,
   diagnoseAsJson,

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { isChange } from '../../../../src/cli/inspection/analyze/change-ranking.ts';
-import type { ChangeHistory } from '../../../../src/cli/inspection/collect/change-history.ts';
-import type { CollectedPod } from '../../../../src/cli/inspection/collect/collection.ts';
-import { PROFILES_WITH_LOGS } from '../../../../src/profiles/logs/index.ts';
+import { isChange } from '../../../../src/cli/diagnose/analyze/change-ranking.ts';
+import type { ChangeHistory } from '../../../../src/cli/diagnose/collect/change-history.ts';
+import type { CollectedPod } from '../../../../src/cli/diagnose/collect/collection.ts';
+import { PROFILES_WITH_LOGS } from '../../../../src/systems/logs.ts';
 import { diagnoseSaved } from './saved-diagnosis.ts';
 
 /** Replaces the logged error of zk-2, which is the failing pod. */

@@ -1,10 +1,10 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
-import type { ChangeHistory } from '../../../../src/cli/inspection/collect/change-history.ts';
-import type { CollectedPod } from '../../../../src/cli/inspection/collect/collection.ts';
-import { loadCollectedData } from '../../../../src/cli/inspection/collect/folder.ts';
-import { analyzeCollectedData } from '../../../../src/cli/inspection/inspect.ts';
+import type { ChangeHistory } from '../../../../src/cli/diagnose/collect/change-history.ts';
+import type { CollectedPod } from '../../../../src/cli/diagnose/collect/collection.ts';
+import { loadCollectedData } from '../../../../src/cli/diagnose/collect/folder.ts';
+import { analyzeCollectedData } from '../../../../src/cli/diagnose/inspect.ts';
 import { createTempFolder } from '../fake-cluster.ts';
 
 export const NO_OVERRIDES = {

@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { CollectedPod } from '../../../../src/cli/inspection/collect/collection.ts';
-import { analyzeCollectedData } from '../../../../src/cli/inspection/inspect.ts';
-import { PROFILES_WITH_LOGS } from '../../../../src/profiles/logs/index.ts';
+import type { CollectedPod } from '../../../../src/cli/diagnose/collect/collection.ts';
+import { analyzeCollectedData } from '../../../../src/cli/diagnose/inspect.ts';
+import { PROFILES_WITH_LOGS } from '../../../../src/systems/logs.ts';
 import { listPlanCommands } from './plan-commands.ts';
 import { diagnoseSaved, loadSaved, NO_OVERRIDES } from './saved-diagnosis.ts';
 

@@ -7,19 +7,19 @@ import { type TestContext, test } from 'node:test';
 import {
   createDiagnosedProblem,
   evaluateMemberQuorumState,
-} from '../../../../src/cli/inspection/analyze/evaluate-member.ts';
-import { putFailingMemberFirst } from '../../../../src/cli/inspection/analyze/verify-causes.ts';
-import type { CollectedPod } from '../../../../src/cli/inspection/collect/collection.ts';
-import { loadCollectedData } from '../../../../src/cli/inspection/collect/folder.ts';
-import { analyzeCollectedData } from '../../../../src/cli/inspection/inspect.ts';
+} from '../../../../src/cli/diagnose/analyze/evaluate-member.ts';
+import { putFailingMemberFirst } from '../../../../src/cli/diagnose/analyze/verify-causes.ts';
+import type { CollectedPod } from '../../../../src/cli/diagnose/collect/collection.ts';
+import { loadCollectedData } from '../../../../src/cli/diagnose/collect/folder.ts';
+import { analyzeCollectedData } from '../../../../src/cli/diagnose/inspect.ts';
 import { describeRolloutMembers } from '../../../../src/cli/rollout/member-status.ts';
 import {
   EMPTY_ROLLOUT_MEMORY,
   needsAnotherComparison,
   rememberInspection,
 } from '../../../../src/cli/rollout/memory.ts';
-import { ZOOKEEPER_LOG_RULES } from '../../../../src/profiles/logs/zookeeper.ts';
-import { ADDRESSES } from '../../../commands/scan/captures.ts';
+import { ZOOKEEPER_LOG_RULES } from '../../../../src/systems/zookeeper/logs.ts';
+import { ADDRESSES } from '../../scan/captures.ts';
 import {
   pod as createPod,
   createTempFolder,

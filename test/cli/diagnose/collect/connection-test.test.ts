@@ -5,8 +5,8 @@ import { test } from 'node:test';
 import {
   CONNECT_COMMANDS,
   parseConnectionResult,
-} from '../../../../src/cli/inspection/collect/connection-test.ts';
-import { createKubectl, DEFAULT_KUBECTL_LIMITS } from '../../../../src/cli/kubernetes/kubectl.ts';
+} from '../../../../src/cli/diagnose/collect/connection-test.ts';
+import { createKubectl, DEFAULT_KUBECTL_LIMITS } from '../../../../src/cli/kubectl/kubectl.ts';
 
 /** Runs the command as `kubectl exec` would, which also reports a failure's exit code. */
 async function connectWithBash(port: number): Promise<string | undefined> {

@@ -3,9 +3,9 @@ import { test } from 'node:test';
 import {
   type ProcFileExecTarget,
   startDebugContainer,
-} from '../../../../src/cli/inspection/collect/read-pod.ts';
-import { type Kubectl, parseKubectlError } from '../../../../src/cli/kubernetes/kubectl.ts';
-import { parsePods } from '../../../../src/cli/kubernetes/objects.ts';
+} from '../../../../src/cli/diagnose/collect/read-pod.ts';
+import { type Kubectl, parseKubectlError } from '../../../../src/cli/kubectl/kubectl.ts';
+import { parsePods } from '../../../../src/cli/kubectl/objects.ts';
 import { pod } from '../fake-cluster.ts';
 
 interface AddedContainer {

@@ -3,14 +3,14 @@ import { test } from 'node:test';
 import {
   detectProfileFromPods,
   findQuorumProbeSidecarPort,
-} from '../../../../src/cli/inspection/collect/detect-profile.ts';
+} from '../../../../src/cli/diagnose/collect/detect-profile.ts';
 import {
   parseConfigMaps,
   parseObjectList,
   parsePods,
-} from '../../../../src/cli/kubernetes/objects.ts';
-import type { Profile } from '../../../../src/model/profile.ts';
-import { PROFILES } from '../../../../src/profiles/index.ts';
+} from '../../../../src/cli/kubectl/objects.ts';
+import type { Profile } from '../../../../src/common/model/profile.ts';
+import { PROFILES } from '../../../../src/systems/index.ts';
 import { pod } from '../fake-cluster.ts';
 
 const PROBE_ENV = 'QUORUM_PROBE_PROFILE';

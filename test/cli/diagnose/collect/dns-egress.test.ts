@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { NETWORK_POLICY_RESOURCE } from '../../../../src/cli/kubernetes/network-policies.ts';
-import { ADDRESSES } from '../../../commands/scan/captures.ts';
+import { NETWORK_POLICY_RESOURCE } from '../../../../src/cli/kubectl/network-policies.ts';
 import { buildCluster, type RolloutScenario, runRollout } from '../../rollout/fake-rollout.ts';
+import { ADDRESSES } from '../../scan/captures.ts';
 import { diagnoseAsJson, loadCapturedCluster } from '../fake-cluster.ts';
 
 const HEALTHY = loadCapturedCluster('none-basic', 'healthy', 'healthy');

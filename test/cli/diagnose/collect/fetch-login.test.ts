@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { serveRedis } from '../../../collectors/server/fake-servers.ts';
-import { listens } from '../../../links/rows.ts';
-import { fileText } from '../../../sockets/kernel-text.ts';
+import { listens } from '../../../agent/connections/rows.ts';
+import { serveRedis } from '../../../agent/evidence/server/fake-servers.ts';
+import { fileText } from '../../../agent/sockets/kernel-text.ts';
 import { buildCluster, writeProcFolder } from '../../rollout/fake-rollout.ts';
 import { createTempFolder, runDiagnose, withObjects } from '../fake-cluster.ts';
 

@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { parsePods } from '../../../../src/cli/kubernetes/objects.ts';
-import { buildResponse } from '../../../collectors/envoy/fake-admin.ts';
-import { CAPTURES } from '../../../commands/scan/captures.ts';
+import { parsePods } from '../../../../src/cli/kubectl/objects.ts';
+import { buildResponse } from '../../../agent/evidence/mesh/fake-admin.ts';
 import {
   buildAdminResponses,
   formatProcTables,
   readIstioCaptures,
-} from '../../../report/istio-captures.ts';
+} from '../../../agent/report/istio-captures.ts';
+import { CAPTURES } from '../../scan/captures.ts';
 import {
   createDisruptionBudget,
   createService,

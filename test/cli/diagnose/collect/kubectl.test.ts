@@ -3,12 +3,12 @@ import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { diagnosisSchema } from '../../../../src/cli/inspection/analyze/schema.ts';
-import type { KubeletTimeouts } from '../../../../src/cli/inspection/collect/kubelet-requests.ts';
-import { queryPodStatusEndpoints } from '../../../../src/cli/inspection/collect/query-pod.ts';
-import { createKubectl } from '../../../../src/cli/kubernetes/kubectl.ts';
-import { parsePods } from '../../../../src/cli/kubernetes/objects.ts';
-import { zookeeper } from '../../../../src/profiles/zookeeper.ts';
+import { diagnosisSchema } from '../../../../src/cli/diagnose/analyze/schema.ts';
+import type { KubeletTimeouts } from '../../../../src/cli/diagnose/collect/kubelet-requests.ts';
+import { queryPodStatusEndpoints } from '../../../../src/cli/diagnose/collect/query-pod.ts';
+import { createKubectl } from '../../../../src/cli/kubectl/kubectl.ts';
+import { parsePods } from '../../../../src/cli/kubectl/objects.ts';
+import { zookeeper } from '../../../../src/systems/zookeeper/profile.ts';
 import {
   createProcessDependencies,
   createTempFolder,

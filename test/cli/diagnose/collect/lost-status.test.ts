@@ -3,20 +3,20 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
-import { queryPodStatusEndpoints } from '../../../../src/cli/inspection/collect/query-pod.ts';
-import type { DataCollectionDependencies } from '../../../../src/cli/inspection/collect/read-pod.ts';
-import { parsePods } from '../../../../src/cli/kubernetes/objects.ts';
-import type { Profile } from '../../../../src/model/profile.ts';
-import { cassandra } from '../../../../src/profiles/cassandra.ts';
-import { zookeeper } from '../../../../src/profiles/zookeeper.ts';
+import { queryPodStatusEndpoints } from '../../../../src/cli/diagnose/collect/query-pod.ts';
+import type { DataCollectionDependencies } from '../../../../src/cli/diagnose/collect/read-pod.ts';
+import { parsePods } from '../../../../src/cli/kubectl/objects.ts';
+import type { Profile } from '../../../../src/common/model/profile.ts';
+import { cassandra } from '../../../../src/systems/cassandra/profile.ts';
+import { zookeeper } from '../../../../src/systems/zookeeper/profile.ts';
+import { startHostileServer } from '../../../agent/evidence/hostile-server.ts';
+import { serveTcp } from '../../../agent/evidence/server/fake-servers.ts';
 import {
   createGossipRow,
   encodeRows,
   OWN_ROW,
   serveNode,
-} from '../../../collectors/cassandra/fake-node.ts';
-import { startHostileServer } from '../../../collectors/hostile-server.ts';
-import { serveTcp } from '../../../collectors/server/fake-servers.ts';
+} from '../../../systems/cassandra/status/fake-node.ts';
 import { createProcessDependencies, pod } from '../fake-cluster.ts';
 
 function queryPort(

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { maskLogin } from '../../../../src/cli/inspection/collect/mask-login.ts';
-import { parseKubectlError } from '../../../../src/cli/kubernetes/kubectl.ts';
-import { ADDRESSES } from '../../../commands/scan/captures.ts';
+import { maskLogin } from '../../../../src/cli/diagnose/collect/mask-login.ts';
+import { parseKubectlError } from '../../../../src/cli/kubectl/kubectl.ts';
+import { ADDRESSES } from '../../scan/captures.ts';
 import {
   createFakeDependencies,
   loadCapturedCluster,

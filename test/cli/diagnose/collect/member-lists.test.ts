@@ -1,10 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { CollectedPod } from '../../../../src/cli/inspection/collect/collection.ts';
-import { analyzeCollectedData, inspectEnsemble } from '../../../../src/cli/inspection/inspect.ts';
-import type { DetectionOverrides } from '../../../../src/cli/inspection/request.ts';
-import { createServerStatus, type ServerStatus } from '../../../../src/model/server-status.ts';
-import { ADDRESSES } from '../../../commands/scan/captures.ts';
+import type { CollectedPod } from '../../../../src/cli/diagnose/collect/collection.ts';
+import { analyzeCollectedData, inspectEnsemble } from '../../../../src/cli/diagnose/inspect.ts';
+import type { DetectionOverrides } from '../../../../src/cli/diagnose/request.ts';
+import {
+  createServerStatus,
+  type ServerStatus,
+} from '../../../../src/common/model/server-status.ts';
+import { ADDRESSES } from '../../scan/captures.ts';
 import {
   createFakeDependencies,
   createStatefulSet,

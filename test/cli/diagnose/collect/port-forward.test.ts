@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { queryPodStatusEndpoints } from '../../../../src/cli/inspection/collect/query-pod.ts';
-import { parsePods } from '../../../../src/cli/kubernetes/objects.ts';
-import { zookeeper } from '../../../../src/profiles/zookeeper.ts';
+import { queryPodStatusEndpoints } from '../../../../src/cli/diagnose/collect/query-pod.ts';
+import { parsePods } from '../../../../src/cli/kubectl/objects.ts';
+import { zookeeper } from '../../../../src/systems/zookeeper/profile.ts';
 import { createProcessDependencies, createTempFolder, pod } from '../fake-cluster.ts';
 
 const LEADER = readFileSync(new URL('../../../fixtures/srvr/leader.txt', import.meta.url), 'utf8');

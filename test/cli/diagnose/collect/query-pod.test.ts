@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import type { Report } from '../../../../src/model/report.ts';
-import { readEnvoyFixture } from '../../../collectors/envoy/fixture.ts';
-import { ADDRESSES } from '../../../commands/scan/captures.ts';
-import { createLeaderReport } from '../../../http/sample-report.ts';
+import type { Report } from '../../../../src/common/model/report.ts';
+import { readEnvoyFixture } from '../../../agent/evidence/mesh/fixture.ts';
+import { createLeaderReport } from '../../../agent/http/sample-report.ts';
+import { ADDRESSES } from '../../scan/captures.ts';
 import {
   diagnoseAsJson,
   type FakeCluster,

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { fetchSidecarReport } from '../../../../src/cli/inspection/collect/query-sidecar.ts';
-import { startHttpServer } from '../../../../src/http/server.ts';
-import { createTlsServerFactory } from '../../../../src/http/tls.ts';
-import type { ClientAuthType } from '../../../../src/model/web-config.ts';
-import { createLeaderReport } from '../../../http/sample-report.ts';
+import { startHttpServer } from '../../../../src/agent/http/server.ts';
+import { createTlsServerFactory } from '../../../../src/agent/http/tls.ts';
+import { fetchSidecarReport } from '../../../../src/cli/diagnose/collect/query-sidecar.ts';
+import type { ClientAuthType } from '../../../../src/common/model/web-config.ts';
+import { createLeaderReport } from '../../../agent/http/sample-report.ts';
 import { createCertificateAuthority } from '../../../support/certificates.ts';
 import { skipWithout } from '../../../support/tools.ts';
 

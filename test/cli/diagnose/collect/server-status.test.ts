@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { ADDRESSES } from '../../../commands/scan/captures.ts';
+import { ADDRESSES } from '../../scan/captures.ts';
 import {
   createTempFolder,
   diagnoseAsJson,

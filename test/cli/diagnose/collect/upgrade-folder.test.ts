@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { savedEnsembleDataSchema } from '../../../../src/cli/inspection/collect/collection.ts';
+import { savedEnsembleDataSchema } from '../../../../src/cli/diagnose/collect/collection.ts';
 import {
   anyFolderSchema,
   upgradeFolder,
-} from '../../../../src/cli/inspection/collect/upgrade-folder.ts';
-import { createServerStatus } from '../../../../src/model/server-status.ts';
+} from '../../../../src/cli/diagnose/collect/upgrade-folder.ts';
+import { createServerStatus } from '../../../../src/common/model/server-status.ts';
 
 function readIndex(name: string) {
   const archive = join(import.meta.dirname, `../../../fixtures/saved/${name}.tar.gz`);

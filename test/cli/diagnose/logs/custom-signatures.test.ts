@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { diagnoseLogFile } from '../../../src/cli/inspection/explain-log.ts';
-import { createLogAnalyzer } from '../../../src/cli/logs/analyzer.ts';
-import { createChronologicalBuffer } from '../../../src/cli/logs/chronological.ts';
-import type { LogEntry } from '../../../src/cli/logs/entry.ts';
-import { readLogLines } from '../../../src/cli/logs/lines.ts';
-import type { LogRules, LogSignature } from '../../../src/model/log-schema.ts';
-import { zookeeper } from '../../../src/profiles/zookeeper.ts';
-import { createTempFolder, LOG_FIXTURES } from '../inspection/fake-cluster.ts';
+import { diagnoseLogFile } from '../../../../src/cli/diagnose/explain-log.ts';
+import { createLogAnalyzer } from '../../../../src/cli/diagnose/logs/analyzer.ts';
+import { createChronologicalBuffer } from '../../../../src/cli/diagnose/logs/chronological.ts';
+import type { LogEntry } from '../../../../src/cli/diagnose/logs/entry.ts';
+import { readLogLines } from '../../../../src/cli/diagnose/logs/lines.ts';
+import type { LogRules, LogSignature } from '../../../../src/common/model/log-schema.ts';
+import { zookeeper } from '../../../../src/systems/zookeeper/profile.ts';
+import { createTempFolder, LOG_FIXTURES } from '../fake-cluster.ts';
 
 const FIELD_NAMED_LINE = readFileSync(
   join(LOG_FIXTURES, '../log-exports/field-named-line.txt'),

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { diagnosisSchema } from '../../../src/cli/inspection/analyze/schema.ts';
-import { explainUnsupportedInput } from '../../../src/cli/listings/formats.ts';
-import { PROFILES_WITH_LOGS } from '../../../src/profiles/logs/index.ts';
-import { createTempFolder, readLogFixture, runDiagnoseWith } from '../inspection/fake-cluster.ts';
+import { diagnosisSchema } from '../../../../src/cli/diagnose/analyze/schema.ts';
+import { explainUnsupportedInput } from '../../../../src/cli/scan/listings/formats.ts';
+import { PROFILES_WITH_LOGS } from '../../../../src/systems/logs.ts';
+import { createTempFolder, readLogFixture, runDiagnoseWith } from '../fake-cluster.ts';
 
 function writeTempFile(t: TestContext, text: string): string {
   const path = join(createTempFolder(t), 'file');

@@ -3,11 +3,11 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import * as fc from 'fast-check';
-import { diagnoseLogFile } from '../../../src/cli/inspection/explain-log.ts';
-import { createChronologicalBuffer } from '../../../src/cli/logs/chronological.ts';
-import { createEntrySplitter } from '../../../src/cli/logs/export-formats.ts';
-import { createJsonParser } from '../../../src/cli/logs/json-parser.ts';
-import { createTempFolder, LOG_FIXTURES } from '../inspection/fake-cluster.ts';
+import { diagnoseLogFile } from '../../../../src/cli/diagnose/explain-log.ts';
+import { createChronologicalBuffer } from '../../../../src/cli/diagnose/logs/chronological.ts';
+import { createEntrySplitter } from '../../../../src/cli/diagnose/logs/export-formats.ts';
+import { createJsonParser } from '../../../../src/cli/diagnose/logs/json-parser.ts';
+import { createTempFolder, LOG_FIXTURES } from '../fake-cluster.ts';
 
 const readCase = (name: string) => readFileSync(join(LOG_FIXTURES, '../log-exports', name), 'utf8');
 

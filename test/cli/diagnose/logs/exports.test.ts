@@ -3,14 +3,14 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { gzipSync } from 'node:zlib';
-import { diagnosisSchema } from '../../../src/cli/inspection/analyze/schema.ts';
-import { createChronologicalBuffer } from '../../../src/cli/logs/chronological.ts';
+import { diagnosisSchema } from '../../../../src/cli/diagnose/analyze/schema.ts';
+import { createChronologicalBuffer } from '../../../../src/cli/diagnose/logs/chronological.ts';
 import {
   createTempFolder,
   LOG_FIXTURES,
   readLogFixture,
   runDiagnoseWith,
-} from '../inspection/fake-cluster.ts';
+} from '../fake-cluster.ts';
 
 const readCase = (name: string) => readFileSync(join(LOG_FIXTURES, '../log-exports', name));
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ADDRESSES } from '../../commands/scan/captures.ts';
+import { ADDRESSES } from '../../scan/captures.ts';
 import {
   createTempFolder,
   loadCapturedCluster,
@@ -10,7 +10,7 @@ import {
   runDiagnoseWith,
   withObjects,
   withPod,
-} from '../inspection/fake-cluster.ts';
+} from '../fake-cluster.ts';
 
 const CRASH_LOOP = {
   spec: { containers: [{ name: 'zookeeper', image: 'zookeeper:3.9' }] },

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { diagnoseLogFile } from '../../../src/cli/inspection/explain-log.ts';
-import { createTempFolder, readLogFixture } from '../inspection/fake-cluster.ts';
+import { diagnoseLogFile } from '../../../../src/cli/diagnose/explain-log.ts';
+import { createTempFolder, readLogFixture } from '../fake-cluster.ts';
 
 function diagnoseLines(t: TestContext, lines: readonly string[]) {
   const path = join(createTempFolder(t), 'log');

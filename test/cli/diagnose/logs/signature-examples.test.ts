@@ -3,19 +3,19 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import * as z from 'zod';
-import { explainLoggedError } from '../../../src/cli/inspection/analyze/explanations.ts';
-import { createLogScanner } from '../../../src/cli/logs/scanner.ts';
-import type { LogRules } from '../../../src/model/log-schema.ts';
-import { createGeneralState } from '../../../src/problems/repair-state.ts';
-import { selectSteps } from '../../../src/problems/select-steps.ts';
-import { PROFILES_WITH_LOGS } from '../../../src/profiles/logs/index.ts';
-import { readSignatureSteps } from '../../../src/report/text-remedies.ts';
+import { readSignatureSteps } from '../../../../src/agent/report/text-remedies.ts';
+import { explainLoggedError } from '../../../../src/cli/diagnose/analyze/explanations.ts';
+import { createLogScanner } from '../../../../src/cli/diagnose/logs/scanner.ts';
+import type { LogRules } from '../../../../src/common/model/log-schema.ts';
+import { createGeneralState } from '../../../../src/common/problems/repair-state.ts';
+import { selectSteps } from '../../../../src/common/problems/select-steps.ts';
+import { PROFILES_WITH_LOGS } from '../../../../src/systems/logs.ts';
 import {
   createTempFolder,
   LOG_FIXTURES,
   readLogFixture,
   runDiagnoseWith,
-} from '../inspection/fake-cluster.ts';
+} from '../fake-cluster.ts';
 import { EXAMPLES, repeatLine, SHARED_EXAMPLES, UNKNOWN_PEER } from './signature-examples.ts';
 
 function getRules(profile: string): LogRules {

@@ -1,4 +1,4 @@
-// test/lab/logs/record.ts recorded the fixtures from real servers. Each is named CODE.txt or CODE.VARIANT.txt.
+// test/extended/lab/logs/record.ts recorded the fixtures from real servers. Each is named CODE.txt or CODE.VARIANT.txt.
 // A log without a known error is named healthy, or recovered if it has errors that no longer matter,
 // or out if it does not show a join.
 
@@ -6,13 +6,13 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { readLogLines } from '../../../src/cli/logs/lines.ts';
-import { createLogScanner } from '../../../src/cli/logs/scanner.ts';
-import { REPLACE_PODS } from '../../../src/problems/restart-steps.ts';
-import { VOLUME_REPAIR_HINT } from '../../../src/problems/steps.ts';
-import { PROFILES_WITH_LOGS } from '../../../src/profiles/logs/index.ts';
-import { ZOOKEEPER_LOG_RULES } from '../../../src/profiles/logs/zookeeper.ts';
-import { LOG_FIXTURES, readLogFixture } from '../inspection/fake-cluster.ts';
+import { readLogLines } from '../../../../src/cli/diagnose/logs/lines.ts';
+import { createLogScanner } from '../../../../src/cli/diagnose/logs/scanner.ts';
+import { REPLACE_PODS } from '../../../../src/common/problems/restart-steps.ts';
+import { VOLUME_REPAIR_HINT } from '../../../../src/common/problems/steps.ts';
+import { PROFILES_WITH_LOGS } from '../../../../src/systems/logs.ts';
+import { ZOOKEEPER_LOG_RULES } from '../../../../src/systems/zookeeper/logs.ts';
+import { LOG_FIXTURES, readLogFixture } from '../fake-cluster.ts';
 
 async function scan(chunks: Iterable<Uint8Array>, profile = 'zookeeper') {
   const rules = PROFILES_WITH_LOGS.get(profile)?.logs;

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { logResultSchema } from '../../../src/cli/inspection/collect/log-result.ts';
-import { createLogAnalyzer, type LogAnalysis } from '../../../src/cli/logs/analyzer.ts';
-import { DISK_FULL } from '../../../src/profiles/logs/common.ts';
+import { logResultSchema } from '../../../../src/cli/diagnose/collect/log-result.ts';
+import { createLogAnalyzer, type LogAnalysis } from '../../../../src/cli/diagnose/logs/analyzer.ts';
+import { DISK_FULL } from '../../../../src/systems/shared/logs/common.ts';
 
 function analyze(lines: readonly string[]): LogAnalysis {
   const analyzer = createLogAnalyzer({ signatures: [DISK_FULL] });

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { advisesChangingData } from '../../../src/cli/inspection/analyze/causes/volume-causes.ts';
-import { createDiagnosedProblem } from '../../../src/cli/inspection/analyze/evaluate-member.ts';
-import type { LogSignature } from '../../../src/model/log-schema.ts';
-import { VOLUME_REPAIR_HINT } from '../../../src/problems/steps.ts';
-import { PROFILES_WITH_LOGS } from '../../../src/profiles/logs/index.ts';
+import { advisesChangingData } from '../../../../src/cli/diagnose/analyze/causes/volume-causes.ts';
+import { createDiagnosedProblem } from '../../../../src/cli/diagnose/analyze/evaluate-member.ts';
+import type { LogSignature } from '../../../../src/common/model/log-schema.ts';
+import { VOLUME_REPAIR_HINT } from '../../../../src/common/problems/steps.ts';
+import { PROFILES_WITH_LOGS } from '../../../../src/systems/logs.ts';
 
 function changesData(fields: Pick<LogSignature, 'remedy' | 'changesData'>): boolean {
   const signature = { code: 'custom', pattern: 'x', title: 'x', cause: 'x', ...fields };

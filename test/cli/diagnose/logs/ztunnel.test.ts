@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { diagnoseLogFile } from '../../../src/cli/inspection/explain-log.ts';
-import { createLogAnalyzer } from '../../../src/cli/logs/analyzer.ts';
-import { ZOOKEEPER_LOG_RULES } from '../../../src/profiles/logs/zookeeper.ts';
-import { LOG_FIXTURES } from '../inspection/fake-cluster.ts';
+import { diagnoseLogFile } from '../../../../src/cli/diagnose/explain-log.ts';
+import { createLogAnalyzer } from '../../../../src/cli/diagnose/logs/analyzer.ts';
+import { ZOOKEEPER_LOG_RULES } from '../../../../src/systems/zookeeper/logs.ts';
+import { LOG_FIXTURES } from '../fake-cluster.ts';
 
 for (const [name, ...codes] of [
   ['healthy'],

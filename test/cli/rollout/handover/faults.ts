@@ -1,6 +1,6 @@
 /** Runs a handover against fake servers whose commands can fail. */
-import type { HandoverDependencies } from '../../../../src/cli/rollout/handover/procedure.ts';
-import type { Fault } from './fake-sentinels.ts';
+import type { HandoverDependencies } from '../../../../src/systems/shared/failover.ts';
+import type { Fault } from '../../../systems/redis-sentinel/fake-sentinels.ts';
 
 export const FAILURES: Readonly<Record<string, Fault>> = {
   rejection: () => '-NOPERM',

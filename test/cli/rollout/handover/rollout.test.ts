@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { RECORD_ANNOTATION } from '../../../../src/cli/rollout/record.ts';
-import { serveResponses } from '../../../collectors/server/fake-servers.ts';
-import { listens } from '../../../links/rows.ts';
-import { fileText } from '../../../sockets/kernel-text.ts';
-import { type FakeMember, runRollout, writeProcFolder } from '../fake-rollout.ts';
+import { listens } from '../../../agent/connections/rows.ts';
+import { serveResponses } from '../../../agent/evidence/server/fake-servers.ts';
+import { fileText } from '../../../agent/sockets/kernel-text.ts';
 import {
   answerWith,
   editReplies,
   type Fault,
   SENTINEL_CONTAINER,
   serveSentinels,
-} from './fake-sentinels.ts';
+} from '../../../systems/redis-sentinel/fake-sentinels.ts';
+import { type FakeMember, runRollout, writeProcFolder } from '../fake-rollout.ts';
 
 const MASTER_ONLY = ['--failover', '--only=zookeeper-0'];
 const LAG = editReplies(/offset=14/, 'offset=7');

@@ -1,13 +1,13 @@
+import { MESH_REDIRECT_PORTS } from '../../../../src/agent/connections/mesh.ts';
 import {
   assessSocketListCompleteness,
   type SocketListCompleteness,
-} from '../../../src/cli/listings/coverage.ts';
-import { groupOutputsByHost } from '../../../src/cli/listings/hosts.ts';
-import { parseSocketToolOutput } from '../../../src/cli/listings/listing.ts';
-import { MESH_REDIRECT_PORTS } from '../../../src/links/mesh.ts';
-import type { Profile } from '../../../src/model/profile.ts';
-import type { FullyScannedPorts } from '../../../src/model/socket.ts';
-import { zookeeper } from '../../../src/profiles/zookeeper.ts';
+} from '../../../../src/cli/scan/listings/coverage.ts';
+import { groupOutputsByHost } from '../../../../src/cli/scan/listings/hosts.ts';
+import { parseSocketToolOutput } from '../../../../src/cli/scan/listings/listing.ts';
+import type { Profile } from '../../../../src/common/model/profile.ts';
+import type { FullyScannedPorts } from '../../../../src/common/model/socket.ts';
+import { zookeeper } from '../../../../src/systems/zookeeper/profile.ts';
 
 /**
  * The coverage of a single host as text: `every-port`, a list of profile ports, or `-` for none.

@@ -4,9 +4,9 @@ import { test } from 'node:test';
 import {
   includesAllConnectionsOnPort,
   includesAllListenersOnPort,
-} from '../../../src/model/socket.ts';
-import { etcd } from '../../../src/profiles/etcd.ts';
-import { redisCluster } from '../../../src/profiles/redis-cluster.ts';
+} from '../../../../src/common/model/socket.ts';
+import { etcd } from '../../../../src/systems/etcd/profile.ts';
+import { redisCluster } from '../../../../src/systems/redis-cluster/profile.ts';
 import {
   type CoverageSummary,
   computeHostCoverage,
@@ -418,7 +418,7 @@ test('a port filter does not cover the listeners of a mesh proxy', () => {
 
 test("the listing of the article's broken pod is assumed to cover all profile ports", () => {
   const text = readFileSync(
-    new URL('../../fixtures/article/before.netstat', import.meta.url),
+    new URL('../../../fixtures/article/before.netstat', import.meta.url),
     'utf8',
   );
   assert.deepEqual(summarizeCoverage(text), assumed(EACH));

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parsePipelineFilters } from '../../../src/cli/listings/filters.ts';
-import { splitPipeline } from '../../../src/cli/listings/shell.ts';
+import { parsePipelineFilters } from '../../../../src/cli/scan/listings/filters.ts';
+import { splitPipeline } from '../../../../src/cli/scan/listings/shell.ts';
 
 /** Returns whether the command prints the row, or `undefined` if the command is unsupported. */
 function applyFilter(command: string, text: string): boolean | undefined {

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { SocketToolName } from '../../../src/cli/listings/formats.ts';
+import type { SocketToolName } from '../../../../src/cli/scan/listings/formats.ts';
 import {
   explainUnsupportedInput,
   SUPPORTED_FORMATS,
   UNSUPPORTED_FORMATS,
-} from '../../../src/cli/listings/formats.ts';
-import { parseSocketToolOutput } from '../../../src/cli/listings/listing.ts';
+} from '../../../../src/cli/scan/listings/formats.ts';
+import { parseSocketToolOutput } from '../../../../src/cli/scan/listings/listing.ts';
 
 /** A sample row of every supported format. */
 const ROWS: Readonly<Record<SocketToolName, readonly string[]>> = {

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
 import * as fc from 'fast-check';
-import { explainUnsupportedInput } from '../../../src/cli/listings/formats.ts';
-import { PROFILES } from '../../../src/profiles/index.ts';
+import { explainUnsupportedInput } from '../../../../src/cli/scan/listings/formats.ts';
+import { PROFILES } from '../../../../src/systems/index.ts';
 import { computeHostCoverage } from './coverage-summary.ts';
 import { read } from './reading.ts';
 

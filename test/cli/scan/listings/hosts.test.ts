@@ -153,7 +153,7 @@ test('a connection within a pod, or through its proxy, does not split the listin
 
 test('a transparent proxy does not affect how tables are assigned to hosts', () => {
   const table = (pod: string): string =>
-    readFileSync(new URL(`../../fixtures/rows/tproxy.pod${pod}.tcp`, import.meta.url), 'latin1');
+    readFileSync(new URL(`../../../fixtures/rows/tproxy.pod${pod}.tcp`, import.meta.url), 'latin1');
   assert.equal(read(table('A')).hosts.length, 1);
   assert.equal(read(`${table('A')}\n${table('B')}`).hosts.length, 2);
 });

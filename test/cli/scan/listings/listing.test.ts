@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import type { Socket } from '../../../src/model/socket.ts';
+import type { Socket } from '../../../../src/common/model/socket.ts';
 import { read } from './reading.ts';
 
 const fixture = (name: string): string =>
-  readFileSync(new URL(`../../fixtures/${name}`, import.meta.url), 'utf8');
+  readFileSync(new URL(`../../../fixtures/${name}`, import.meta.url), 'utf8');
 
 /** The fields of a socket that every tool prints. */
 const formatSocket = ({ local, remote, state, rxQueueBytes, txQueueBytes }: Socket): string =>

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
 import * as fc from 'fast-check';
-import { detectBinaryFormat } from '../../../src/cli/listings/lines.ts';
-import type { Socket } from '../../../src/model/socket.ts';
+import { detectBinaryFormat } from '../../../../src/cli/scan/listings/lines.ts';
+import type { Socket } from '../../../../src/common/model/socket.ts';
 import { read } from './reading.ts';
 
 const LINES = [

@@ -1,8 +1,8 @@
-import { groupOutputsByHost } from '../../../src/cli/listings/hosts.ts';
-import { parseSocketToolOutput } from '../../../src/cli/listings/listing.ts';
-import { buildHostSocketTable } from '../../../src/cli/listings/observe-listing.ts';
-import { COMPLETE_SOCKET_SCAN, type Socket } from '../../../src/model/socket.ts';
-import type { WatchedPorts } from '../../../src/sockets/table.ts';
+import type { WatchedPorts } from '../../../../src/agent/sockets/table.ts';
+import { groupOutputsByHost } from '../../../../src/cli/scan/listings/hosts.ts';
+import { parseSocketToolOutput } from '../../../../src/cli/scan/listings/listing.ts';
+import { buildHostSocketTable } from '../../../../src/cli/scan/listings/observe-listing.ts';
+import { COMPLETE_SOCKET_SCAN, type Socket } from '../../../../src/common/model/socket.ts';
 
 /** The combined sockets of all hosts in a listing. */
 export interface ParsedListing {

@@ -2,15 +2,15 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { groupOutputsByHost } from '../../../src/cli/listings/hosts.ts';
-import { parseSocketToolOutput } from '../../../src/cli/listings/listing.ts';
-import { buildHostSocketTable } from '../../../src/cli/listings/observe-listing.ts';
-import { COMPLETE_SOCKET_SCAN, type SocketTable } from '../../../src/model/socket.ts';
-import { createProcNetTcpParser } from '../../../src/sockets/proc.ts';
-import type { WatchedPorts } from '../../../src/sockets/table.ts';
-import { CAPTURES } from '../../support/captures.ts';
+import { createProcNetTcpParser } from '../../../../src/agent/sockets/proc.ts';
+import type { WatchedPorts } from '../../../../src/agent/sockets/table.ts';
+import { groupOutputsByHost } from '../../../../src/cli/scan/listings/hosts.ts';
+import { parseSocketToolOutput } from '../../../../src/cli/scan/listings/listing.ts';
+import { buildHostSocketTable } from '../../../../src/cli/scan/listings/observe-listing.ts';
+import { COMPLETE_SOCKET_SCAN, type SocketTable } from '../../../../src/common/model/socket.ts';
+import { CAPTURES } from '../../../support/captures.ts';
 
-const fixtures = new URL('../../fixtures/', import.meta.url).pathname;
+const fixtures = new URL('../../../fixtures/', import.meta.url).pathname;
 
 const watched: WatchedPorts = {
   counted: [2181, 2281],

@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { alignDelayMs, hasIntervalPassed } from '../../../src/util/pure/aligned-timers.ts';
+import {
+  alignDelayMs,
+  hasIntervalPassed,
+} from '../../../../src/common/util/pure/aligned-timers.ts';
 
 test('timers that start at any time reach whole seconds, and are never much early or late', () => {
   for (const intervalMs of [1_000, 2_000, 5_000]) {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { readConnectFailures } from '../../../src/collectors/envoy/clusters.ts';
-import { parseCount, parseDecimal } from '../../../src/util/pure/numbers.ts';
+import { readConnectFailures } from '../../../../src/agent/evidence/mesh/clusters.ts';
+import { parseCount, parseDecimal } from '../../../../src/common/util/pure/numbers.ts';
 
 /** Formats a number as Java's `Double.toString` does. */
 function formatAsJava(value: number): string {

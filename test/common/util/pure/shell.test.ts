@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { quoteShellArgument } from '../../../src/util/pure/shell.ts';
+import { quoteShellArgument } from '../../../../src/common/util/pure/shell.ts';
 
 test('a shell reads each quoted argument as the original text', async () => {
   const unit = fc.constantFrom(...'a \'"\\$()`;|&<>*?~#!{},=\né');
@@ -19,7 +19,7 @@ test('a valid Kubernetes name is not quoted', () => {
 });
 
 test('no message passes an unquoted name to kubectl or echo', () => {
-  const root = join(import.meta.dirname, '../../../src');
+  const root = join(import.meta.dirname, '../../../../src');
   const unquoted =
     /(?:kubectl (?:patch|delete|describe|scale|logs|port-forward) (?:[a-z,]+[ /])?|echo '?)\$\{(?!quoteShellArgument|formatStatefulSetTarget|formatNamespaceFlag)/;
   const offenders = readdirSync(root, { recursive: true, encoding: 'utf8' }).filter(

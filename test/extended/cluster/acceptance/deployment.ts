@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { eventually } from '../../support/eventually.ts';
+import { eventually } from '../../../support/eventually.ts';
 import type { Ensemble } from '../harness/ensemble.ts';
 import { startApi } from '../harness/kubernetes.ts';
 import { openShell, type Shell } from '../harness/shell.ts';

@@ -1,7 +1,7 @@
 // The writer runs in the test's process, which reaches the pods' addresses on the test node.
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { eventually } from '../../support/eventually.ts';
+import { eventually } from '../../../support/eventually.ts';
 
 /** A connection that stores numbers under one key. It is closed after its first error. */
 export interface Client {

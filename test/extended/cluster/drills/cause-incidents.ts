@@ -1,8 +1,8 @@
 // Incidents whose cause lies outside the servers. The page must name it, with the help of the cluster's own metrics.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { eventually } from '../../support/eventually.ts';
-import { run } from '../../support/programs.ts';
+import { eventually } from '../../../support/eventually.ts';
+import { run } from '../../../support/programs.ts';
 import { completeStep, type Deployment, TARGET } from '../acceptance/deployment.ts';
 import { NAME } from '../acceptance/servers.ts';
 import { registerCleanup } from '../harness/cleanup.ts';

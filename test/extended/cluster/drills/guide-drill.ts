@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
 import * as z from 'zod';
-import { deployFolder } from '../../deploy/render.ts';
+import { deployFolder } from '../../../deploy/render.ts';
 import { type Ensemble, waitForReports } from '../harness/ensemble.ts';
 import { GUIDE } from '../harness/install-guide.ts';
 import { readCodeBlocks } from '../harness/manual.ts';

@@ -1,6 +1,6 @@
 // Incidents that need no data to be discarded, on ensembles that got the sidecar later.
 import assert from 'node:assert/strict';
-import { eventually } from '../../support/eventually.ts';
+import { eventually } from '../../../support/eventually.ts';
 import { completeStep, type Deployment, TARGET } from '../acceptance/deployment.ts';
 import { NAME } from '../acceptance/servers.ts';
 import { startFaultInjector } from '../harness/fault-injector.ts';

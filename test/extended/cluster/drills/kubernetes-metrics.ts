@@ -1,7 +1,7 @@
 // Provides what a cluster's own monitoring scrapes: the real kube-state-metrics, and the node's kubelet.
 import assert from 'node:assert/strict';
-import { freePort } from '../../support/free-port.ts';
-import { startProgram } from '../../support/programs.ts';
+import { freePort } from '../../../support/free-port.ts';
+import { startProgram } from '../../../support/programs.ts';
 import type { Deployment } from '../acceptance/deployment.ts';
 
 export interface KubernetesMetrics {

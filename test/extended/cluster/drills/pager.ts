@@ -1,11 +1,11 @@
 // Prometheus and Alertmanager run in the node's network namespace, from which they reach the pods.
 import { join } from 'node:path';
-import { buildRuleFile } from '../../../deploy/generate/prometheus/rules.ts';
-import { DEFAULT_SETTINGS } from '../../../deploy/generate/prometheus/settings.ts';
-import { startAlertmanager } from '../../support/alertmanager.ts';
-import { eventually } from '../../support/eventually.ts';
-import { startPrometheus } from '../../support/prometheus.ts';
-import { maintainTargetFile } from '../../support/target-file.ts';
+import { buildRuleFile } from '../../../../deploy/generate/prometheus/rules.ts';
+import { DEFAULT_SETTINGS } from '../../../../deploy/generate/prometheus/settings.ts';
+import { startAlertmanager } from '../../../support/alertmanager.ts';
+import { eventually } from '../../../support/eventually.ts';
+import { startPrometheus } from '../../../support/prometheus.ts';
+import { maintainTargetFile } from '../../../support/target-file.ts';
 import type { Deployment } from '../acceptance/deployment.ts';
 import { NAME } from '../acceptance/servers.ts';
 import { startKubernetesMetrics } from './kubernetes-metrics.ts';

@@ -1,6 +1,6 @@
 // Does what the person on call does: runs the page's command, and then only the steps that it prints.
 import assert from 'node:assert/strict';
-import type { Step } from '../../../src/problems/steps.ts';
+import type { Step } from '../../../../src/common/problems/steps.ts';
 import type { Shell } from '../harness/shell.ts';
 import type { ActionInput, Outcome } from './actions/action.ts';
 import { planStep, type RequestedAction } from './actions/index.ts';

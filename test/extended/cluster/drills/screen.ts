@@ -1,9 +1,9 @@
 // Reads what `diagnose` shows first. Only its JSON output has the types of the steps.
 import assert from 'node:assert/strict';
-import { selectPlan } from '../../../src/cli/inspection/analyze/plan.ts';
-import { diagnosisSchema } from '../../../src/cli/inspection/analyze/schema.ts';
-import { formatDiagnosis } from '../../../src/commands/diagnose/format.ts';
-import type { Steps } from '../../../src/problems/steps.ts';
+import { selectPlan } from '../../../../src/cli/diagnose/analyze/plan.ts';
+import { diagnosisSchema } from '../../../../src/cli/diagnose/analyze/schema.ts';
+import { formatDiagnosis } from '../../../../src/cli/diagnose/format.ts';
+import type { Steps } from '../../../../src/common/problems/steps.ts';
 
 export interface PrintedCause {
   readonly code: string;

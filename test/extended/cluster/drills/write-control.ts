@@ -1,5 +1,5 @@
 // Lets a drill count and hold the writes of its client.
-import { eventually } from '../../support/eventually.ts';
+import { eventually } from '../../../support/eventually.ts';
 import type { Lane } from '../acceptance/writer.ts';
 
 export interface WriteControl {

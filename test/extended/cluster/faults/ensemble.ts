@@ -1,5 +1,5 @@
 // The steps with which the faults start and change a ZooKeeper that has no sidecar.
-import { eventually } from '../../support/eventually.ts';
+import { eventually } from '../../../support/eventually.ts';
 import { START_MS } from '../harness/diagnosing.ts';
 import { runKubectl } from '../harness/kubernetes.ts';
 import { deployZooKeeper, type Setup } from '../harness/plain-zookeeper.ts';

@@ -1,8 +1,8 @@
 // Stages one fault in a namespace of its own, and waits until `diagnose` has collected its evidence.
 import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
-import { diagnosisSchema } from '../../../src/cli/inspection/analyze/schema.ts';
-import { eventually } from '../../support/eventually.ts';
+import { diagnosisSchema } from '../../../../src/cli/diagnose/analyze/schema.ts';
+import { eventually } from '../../../support/eventually.ts';
 import { DETECTION_TIMEOUT_MS, diagnose, folder, ZOOKEEPER } from '../harness/diagnosing.ts';
 import { runKubectl } from '../harness/kubernetes.ts';
 import { dropNamespace, makeNamespace } from '../harness/namespace.ts';

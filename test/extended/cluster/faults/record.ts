@@ -1,7 +1,7 @@
 // Records the folders of test/fixtures/faults. Run this file with `node --test`, and select faults with --test-name-pattern.
 import { test } from 'node:test';
-import { getArchivePath } from '../../commands/diagnose/fault-archives.ts';
-import { run } from '../../support/programs.ts';
+import { getArchivePath } from '../../../cli/diagnose/fault-archives.ts';
+import { run } from '../../../support/programs.ts';
 import { FAULTS } from './catalogue.ts';
 import { type Fault, saveFault, VIEWER, withFault } from './fault.ts';
 

@@ -19,9 +19,9 @@ export async function startClientPod(
 ): Promise<void> {
   const files = [
     program,
-    'cluster/harness/split-watch.ts',
-    'lab/systems/zookeeper/jute.ts',
-    'lab/systems/zookeeper/zookeeper-client.ts',
+    'extended/cluster/harness/split-watch.ts',
+    'extended/lab/systems/zookeeper/jute.ts',
+    'extended/lab/systems/zookeeper/zookeeper-client.ts',
   ].map((path) => ({
     key: basename(path),
     path,
@@ -29,7 +29,7 @@ export async function startClientPod(
   const data = Object.fromEntries(
     files.map(({ key, path }) => [
       key,
-      readFileSync(join(import.meta.dirname, '../..', path), 'utf8'),
+      readFileSync(join(import.meta.dirname, '../../..', path), 'utf8'),
     ]),
   );
   const spec = {

@@ -1,4 +1,4 @@
-import { eventually } from '../../support/eventually.ts';
+import { eventually } from '../../../support/eventually.ts';
 import { HEALTHY, START_MS, waitForFirstLine, waitForHealthyDiagnosis } from './diagnosing.ts';
 import { getPod, listContainerStatuses } from './ensemble.ts';
 import type { FaultInjector } from './fault-injector.ts';

@@ -3,14 +3,14 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after } from 'node:test';
-import type { EnsembleDiagnosis } from '../../../src/cli/inspection/analyze/schema.ts';
-import { diagnosisSchema } from '../../../src/cli/inspection/analyze/schema.ts';
+import type { EnsembleDiagnosis } from '../../../../src/cli/diagnose/analyze/schema.ts';
+import { diagnosisSchema } from '../../../../src/cli/diagnose/analyze/schema.ts';
 import {
   createProcessDependencies,
   type DiagnoseResult,
   runDiagnoseWith,
-} from '../../cli/inspection/fake-cluster.ts';
-import { eventually } from '../../support/eventually.ts';
+} from '../../../cli/diagnose/fake-cluster.ts';
+import { eventually } from '../../../support/eventually.ts';
 import { formatSeconds } from './case.ts';
 import { kubectl, runKubectl } from './kubernetes.ts';
 

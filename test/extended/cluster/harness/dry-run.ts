@@ -1,5 +1,5 @@
 import { spawn } from 'node:child_process';
-import { waitForExit } from '../../support/programs.ts';
+import { waitForExit } from '../../../support/programs.ts';
 import { registerCleanup } from './cleanup.ts';
 import { kubectl } from './kubernetes.ts';
 

@@ -1,6 +1,6 @@
-import type { Report } from '../../../src/model/report.ts';
-import { getErrorMessage } from '../../../src/util/pure/errors.ts';
-import { eventually } from '../../support/eventually.ts';
+import type { Report } from '../../../../src/common/model/report.ts';
+import { getErrorMessage } from '../../../../src/common/util/pure/errors.ts';
+import { eventually } from '../../../support/eventually.ts';
 import { type Api, startApi } from './kubernetes.ts';
 
 /** The port that every probe answers on. */

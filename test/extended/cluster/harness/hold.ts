@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { eventually } from '../../support/eventually.ts';
+import { eventually } from '../../../support/eventually.ts';
 import { formatSeconds } from './case.ts';
 import { type Ensemble, fetchReport, getPod, waitUntilHealthy } from './ensemble.ts';
 import type { FaultInjector } from './fault-injector.ts';

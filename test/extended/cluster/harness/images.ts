@@ -1,4 +1,4 @@
-import { readPackageVersion } from '../../../src/util/version.ts';
+import { readPackageVersion } from '../../../../src/common/util/version.ts';
 
 /** The images that the tests run. The node provider assembles them locally under these names. */
 export const IMAGES = {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { deployFolder } from '../../deploy/render.ts';
+import { deployFolder } from '../../../deploy/render.ts';
 import { IMAGES, splitProbeImage } from './images.ts';
 import { readCodeBlocks } from './manual.ts';
 import { openShell } from './shell.ts';

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { run } from '../../support/programs.ts';
+import { run } from '../../../support/programs.ts';
 import { registerCleanup } from './cleanup.ts';
 
 /** Runs kubectl and returns its standard output. Throws with its standard error if it fails. */

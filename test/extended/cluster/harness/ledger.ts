@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { eventually } from '../../support/eventually.ts';
+import { eventually } from '../../../support/eventually.ts';
 import { formatSeconds } from './case.ts';
 import { startClientPod } from './client-pod.ts';
 import { type Api, kubectl } from './kubernetes.ts';
@@ -40,7 +40,7 @@ export async function startLedger(
   const args = pods.map((pod) => `${pod}.zookeeper-headless.${namespace}.svc.cluster.local.`);
   await startClientPod(namespace, {
     name: 'ledger',
-    program: 'cluster/harness/ledger-program.ts',
+    program: 'extended/cluster/harness/ledger-program.ts',
     args,
     // In a mesh, the API server's proxy must reach the ledger's results without mutual TLS.
     annotations: { 'traffic.sidecar.istio.io/excludeInboundPorts': '8080' },

@@ -1,4 +1,4 @@
-import { eventually } from '../../support/eventually.ts';
+import { eventually } from '../../../support/eventually.ts';
 import { runKubectl } from './kubernetes.ts';
 import { deletePods } from './pod-deletion.ts';
 

@@ -6,7 +6,7 @@ import * as z from 'zod';
 import { splitProbeImage } from './images.ts';
 import { kubectl, runKubectl } from './kubernetes.ts';
 
-const deploy = join(import.meta.dirname, '../../../deploy');
+const deploy = join(import.meta.dirname, '../../../../deploy');
 const example = join(deploy, 'examples/zookeeper');
 
 /** One operation of a JSON patch (RFC 6902). */

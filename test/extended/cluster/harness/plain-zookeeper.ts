@@ -1,6 +1,6 @@
 // A ZooKeeper without a probe, and the check that the first screen of `diagnose` explains its fault.
 import assert from 'node:assert/strict';
-import { eventually } from '../../support/eventually.ts';
+import { eventually } from '../../../support/eventually.ts';
 import { formatSeconds } from './case.ts';
 import { diagnose, START_MS, ZOOKEEPER } from './diagnosing.ts';
 import { IMAGES } from './images.ts';

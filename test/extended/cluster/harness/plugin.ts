@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { chmodSync, mkdirSync, symlinkSync } from 'node:fs';
 import { delimiter, dirname, join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
-import { buildProgram } from '../../support/built-program.ts';
+import { buildProgram } from '../../../support/built-program.ts';
 
 /** The output lines and the exit code of a plugin run. */
 export interface PluginRun {

@@ -1,4 +1,4 @@
-import { eventually } from '../../support/eventually.ts';
+import { eventually } from '../../../support/eventually.ts';
 import { getPod, type Pod } from './ensemble.ts';
 import { runKubectl, startApi } from './kubernetes.ts';
 

@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { run } from '../../support/programs.ts';
+import { run } from '../../../support/programs.ts';
 import { cacheFolder } from './cache.ts';
 
 /** The release from which the upgrade is tested. The clone must have its history. */

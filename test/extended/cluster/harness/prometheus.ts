@@ -1,4 +1,4 @@
-import { createPrometheusClient, type Prometheus } from '../../support/prometheus.ts';
+import { createPrometheusClient, type Prometheus } from '../../../support/prometheus.ts';
 import { registerCleanup } from './cleanup.ts';
 import { IMAGES } from './images.ts';
 import { type Api, kubectl, runKubectl } from './kubernetes.ts';

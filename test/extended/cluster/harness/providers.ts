@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
-import { run, waitForExit } from '../../support/programs.ts';
-import { isInstalled } from '../../support/tools.ts';
+import { run, waitForExit } from '../../../support/programs.ts';
+import { isInstalled } from '../../../support/tools.ts';
 import { cacheFolder } from './cache.ts';
 import { IMAGES } from './images.ts';
 

@@ -1,6 +1,6 @@
 // Evaluates the README's rule file, as printed, on a real Prometheus.
 import assert from 'node:assert/strict';
-import { startPrometheus } from '../../support/prometheus.ts';
+import { startPrometheus } from '../../../support/prometheus.ts';
 import { registerCleanup } from './cleanup.ts';
 import { buildProxyPath, type Ensemble } from './ensemble.ts';
 import { readAlertRuleFile } from './manual.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import * as z from 'zod';
-import { eventually } from '../../support/eventually.ts';
+import { eventually } from '../../../support/eventually.ts';
 import { readCurlExamples, readPortForwardCommand } from './manual.ts';
 import { openShell } from './shell.ts';
 

@@ -3,10 +3,10 @@ import { chmodSync, copyFileSync, mkdtempSync, realpathSync, rmSync, writeFileSy
 import { tmpdir } from 'node:os';
 import { delimiter, join, resolve } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { deployFolder } from '../../deploy/render.ts';
-import { buildProgram } from '../../support/built-program.ts';
-import { type Program, run, startProgram, waitForExit } from '../../support/programs.ts';
-import { toolPath } from '../../support/tools.ts';
+import { deployFolder } from '../../../deploy/render.ts';
+import { buildProgram } from '../../../support/built-program.ts';
+import { type Program, run, startProgram, waitForExit } from '../../../support/programs.ts';
+import { toolPath } from '../../../support/tools.ts';
 import { findPolicyApiVersion, STABLE_POLICY_API } from './admission-api.ts';
 import { registerCleanup } from './cleanup.ts';
 import { kubectl } from './kubernetes.ts';

@@ -11,7 +11,7 @@ import { apply } from './overlay.ts';
 import { listPodNames } from './rollout-fixture.ts';
 
 const NAME = 'stand-in-proxy';
-const FIXTURES = join(import.meta.dirname, '../../fixtures/envoy');
+const FIXTURES = join(import.meta.dirname, '../../../fixtures/envoy');
 const RECORDED = ['server_info', 'listeners', 'clusters-passthrough', 'clusters-loopback'];
 
 /** The admin port serves recorded responses of Envoy. After a change, old connections last 45 s, as they do in Istio. */

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { run } from '../../support/programs.ts';
+import { run } from '../../../support/programs.ts';
 import { registerCleanup } from './cleanup.ts';
 import { IMAGES } from './images.ts';
 

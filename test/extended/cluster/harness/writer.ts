@@ -1,4 +1,4 @@
-import { eventually } from '../../support/eventually.ts';
+import { eventually } from '../../../support/eventually.ts';
 import { startClientPod } from './client-pod.ts';
 import { runKubectl } from './kubernetes.ts';
 
@@ -15,7 +15,7 @@ export async function startWriter(
 ): Promise<() => Promise<Written>> {
   await startClientPod(namespace, {
     name: 'writer',
-    program: 'lab/harness/writer.ts',
+    program: 'extended/lab/harness/writer.ts',
     args: ['2181', 'zookeeper'],
     labels,
   });

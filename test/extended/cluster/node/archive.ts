@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { mkdtemp, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { run } from '../../support/programs.ts';
+import { run } from '../../../support/programs.ts';
 
 /** How an image's process is started, with the field names of the OCI image configuration. */
 export interface ImageConfig {

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { chown, cp, mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { hash } from 'bcryptjs';
+import { run } from '../../../support/programs.ts';
 import { installLibraries } from '../../image/bases.ts';
 import { fetchPinnedJars } from '../../lab/harness/jars.ts';
 import {
@@ -17,7 +18,6 @@ import {
   MODULES,
 } from '../../lab/systems/elasticsearch/secured/secured.ts';
 import { fetchJdk } from '../../lab/systems/openjdk/openjdk.ts';
-import { run } from '../../support/programs.ts';
 import { PASSWORD } from '../acceptance/servers.ts';
 import type { ImageConfig } from './archive.ts';
 import { createSkeleton, installProgram } from './root-file-system.ts';

@@ -32,7 +32,7 @@ controllers=(cpu cpuacct cpuset memory devices freezer blkio pids systemd)
 fill() { sed -e "s#@state@#$state#g" -e "s#@here@#$here#g" -e "s#@pod_ranges@#$pod_ranges#g" "$here/$1" >"$2"; }
 
 # Checks the command line as well as the PID, because the kernel may have reused the PID.
-is_up() { [[ -f $state/node.pid ]] && tr "\0" " " <"/proc/$(<"$state/node.pid")/cmdline" 2>/dev/null | grep -q /test/cluster/node/init; }
+is_up() { [[ -f $state/node.pid ]] && tr "\0" " " <"/proc/$(<"$state/node.pid")/cmdline" 2>/dev/null | grep -q /test/extended/cluster/node/init; }
 
 # Creates a cgroup in each hierarchy.
 create_cgroups() { # PATH

@@ -8,17 +8,17 @@ import { readFileSync } from 'node:fs';
 import { cp, mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import * as z from 'zod';
+import { buildProgram } from '../../../support/built-program.ts';
+import { copyImageFiles } from '../../../support/image-layout.ts';
+import { run } from '../../../support/programs.ts';
+import { toolPath } from '../../../support/tools.ts';
 import { buildRuntimeBase } from '../../image/bases.ts';
-import { buildProgram } from '../../support/built-program.ts';
-import { copyImageFiles } from '../../support/image-layout.ts';
-import { run } from '../../support/programs.ts';
-import { toolPath } from '../../support/tools.ts';
 import { cacheFolder } from '../harness/cache.ts';
 import { IMAGES } from '../harness/images.ts';
 import { buildPreviousRelease, previousCheckout } from '../harness/previous-release.ts';
 import { writeImageArchive } from './archive.ts';
 
-const repository = join(import.meta.dirname, '../../..');
+const repository = join(import.meta.dirname, '../../../..');
 
 const isRollout = process.argv.includes('--rollout');
 const isPrevious = process.argv.includes('--previous');

@@ -1,8 +1,8 @@
 // The steps that the recipes of the node's images share.
 import { chmod, mkdir, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
+import { run } from '../../../support/programs.ts';
 import { install, installNameService } from '../../image/bases.ts';
-import { run } from '../../support/programs.ts';
 
 export async function createSkeleton(root: string): Promise<void> {
   for (const folder of [

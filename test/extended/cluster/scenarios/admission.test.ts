@@ -5,8 +5,8 @@ import {
   formatPolicyCommand,
   formatPolicyName,
   formatPolicyRemoval,
-} from '../../../src/problems/policy-command.ts';
-import { eventually } from '../../support/eventually.ts';
+} from '../../../../src/common/problems/policy-command.ts';
+import { eventually } from '../../../support/eventually.ts';
 import { clusterCase } from '../harness/case.ts';
 import { diagnose, START_MS, waitForHealthyDiagnosis, ZOOKEEPER } from '../harness/diagnosing.ts';
 import { listEvictedPods } from '../harness/evictions.ts';

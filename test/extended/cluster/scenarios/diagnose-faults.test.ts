@@ -1,8 +1,8 @@
 // The live cases of `diagnose` on an ensemble without a sidecar. Each one tests a source of evidence or runs a repair.
 // `npm run test:scenarios` checks the ranking and the remedies of the other faults, with the folders that ../faults/record.ts has saved.
 import assert from 'node:assert/strict';
-import { SYMPTOMS_HEADING } from '../../../src/problems/finding-groups.ts';
-import { assertFirstScreen, FIRST_SCREENS } from '../../commands/diagnose/first-screens.ts';
+import { SYMPTOMS_HEADING } from '../../../../src/common/problems/finding-groups.ts';
+import { assertFirstScreen, FIRST_SCREENS } from '../../../cli/diagnose/first-screens.ts';
 import { FAULTS } from '../faults/catalogue.ts';
 import { ALL_PODS, LAST_POD, startEnsemble } from '../faults/ensemble.ts';
 import { saveFault, VIEWER, withFault, withNamespace } from '../faults/fault.ts';

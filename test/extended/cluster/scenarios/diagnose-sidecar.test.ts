@@ -4,8 +4,8 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { before } from 'node:test';
 import { stringify } from 'yaml';
-import type { EnsembleDiagnosis } from '../../../src/cli/inspection/analyze/schema.ts';
-import { toolPath } from '../../support/tools.ts';
+import type { EnsembleDiagnosis } from '../../../../src/cli/diagnose/analyze/schema.ts';
+import { toolPath } from '../../../support/tools.ts';
 import { clusterCase } from '../harness/case.ts';
 import { FAULTS, waitUntilHealthy } from '../harness/diagnosed-faults.ts';
 import {
@@ -129,7 +129,7 @@ const ADMIN = {
 };
 
 function fixture(name: string): string {
-  return join(import.meta.dirname, `../../fixtures/envoy/${name}.json`);
+  return join(import.meta.dirname, `../../../fixtures/envoy/${name}.json`);
 }
 
 /** Adds a fake istio-proxy container that serves the recorded admin responses. */

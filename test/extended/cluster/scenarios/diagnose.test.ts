@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { before } from 'node:test';
-import { runDiagnoseWith } from '../../cli/inspection/fake-cluster.ts';
-import { eventually } from '../../support/eventually.ts';
+import { runDiagnoseWith } from '../../../cli/diagnose/fake-cluster.ts';
+import { eventually } from '../../../support/eventually.ts';
 import { clusterCase } from '../harness/case.ts';
 import { FAULTS, waitUntilHealthy } from '../harness/diagnosed-faults.ts';
 import {

@@ -1,7 +1,7 @@
 // Adds, checks and removes the sidecar with the installation guide's commands, while a client writes.
 
 import assert from 'node:assert/strict';
-import { eventually } from '../../support/eventually.ts';
+import { eventually } from '../../../support/eventually.ts';
 import { clusterCase } from '../harness/case.ts';
 import { registerCleanup } from '../harness/cleanup.ts';
 import { fetchReport, queryProbe } from '../harness/ensemble.ts';

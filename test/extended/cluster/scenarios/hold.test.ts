@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { before } from 'node:test';
-import { eventually } from '../../support/eventually.ts';
+import { eventually } from '../../../support/eventually.ts';
 import { clusterCase, formatSeconds } from '../harness/case.ts';
 import { type Ensemble, getPod, waitUntilHealthy } from '../harness/ensemble.ts';
 import { type FaultInjector, startFaultInjector } from '../harness/fault-injector.ts';

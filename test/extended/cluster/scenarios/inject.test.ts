@@ -4,19 +4,19 @@ import { join } from 'node:path';
 import { before } from 'node:test';
 import { parseAllDocuments, stringify } from 'yaml';
 import * as z from 'zod';
-import { isTestedAgainstRealServers } from '../../../src/model/profile.ts';
-import type { Report } from '../../../src/model/report.ts';
-import { PROFILES } from '../../../src/profiles/index.ts';
+import { isTestedAgainstRealServers } from '../../../../src/common/model/profile.ts';
+import type { Report } from '../../../../src/common/model/report.ts';
+import { PROFILES } from '../../../../src/systems/index.ts';
 import {
   FIXTURES,
   OPTION_SETS,
   removeCompletely,
   runInject,
-} from '../../cli/manifests/fixtures.ts';
-import { SYSTEMS } from '../../deploy/overlays.ts';
-import { deployFolder } from '../../deploy/render.ts';
-import { createCertificateAuthority } from '../../support/certificates.ts';
-import { eventually } from '../../support/eventually.ts';
+} from '../../../cli/inject/fixtures.ts';
+import { SYSTEMS } from '../../../deploy/overlays.ts';
+import { deployFolder } from '../../../deploy/render.ts';
+import { createCertificateAuthority } from '../../../support/certificates.ts';
+import { eventually } from '../../../support/eventually.ts';
 import { clusterCase, formatSeconds } from '../harness/case.ts';
 import { registerCleanup } from '../harness/cleanup.ts';
 import { dryRun } from '../harness/dry-run.ts';

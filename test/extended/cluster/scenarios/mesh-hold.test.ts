@@ -12,7 +12,7 @@ import { startTimeline, type Timeline } from '../harness/timeline.ts';
 const PODS = ['zookeeper-0', 'zookeeper-1', 'zookeeper-2'];
 const START_MS = 300_000;
 const MESH = { 'sidecar.istio.io/inject': 'true' };
-const EXAMPLE = join(import.meta.dirname, '../../../deploy/examples/zookeeper-istio');
+const EXAMPLE = join(import.meta.dirname, '../../../../deploy/examples/zookeeper-istio');
 
 let ensemble: Ensemble;
 let faults: FaultInjector;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { before } from 'node:test';
-import { diagnosisSchema } from '../../../src/cli/inspection/analyze/schema.ts';
-import { eventually } from '../../support/eventually.ts';
+import { diagnosisSchema } from '../../../../src/cli/diagnose/analyze/schema.ts';
+import { eventually } from '../../../support/eventually.ts';
 import { clusterCase, formatSeconds } from '../harness/case.ts';
 import { diagnose } from '../harness/diagnosing.ts';
 import {

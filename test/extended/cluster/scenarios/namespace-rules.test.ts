@@ -4,7 +4,7 @@ import {
   formatPolicyCommand,
   formatPolicyName,
   formatPolicyRemoval,
-} from '../../../src/problems/policy-command.ts';
+} from '../../../../src/common/problems/policy-command.ts';
 import { clusterCase } from '../harness/case.ts';
 import { diagnose, waitForHealthyDiagnosis, ZOOKEEPER } from '../harness/diagnosing.ts';
 import { IMAGES } from '../harness/images.ts';

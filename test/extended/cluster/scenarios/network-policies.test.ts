@@ -7,9 +7,9 @@ import { before } from 'node:test';
 import {
   CONNECT_COMMANDS,
   parseConnectionResult,
-} from '../../../src/cli/inspection/collect/connection-test.ts';
-import { createKubectl, DEFAULT_KUBECTL_LIMITS } from '../../../src/cli/kubernetes/kubectl.ts';
-import { eventually } from '../../support/eventually.ts';
+} from '../../../../src/cli/diagnose/collect/connection-test.ts';
+import { createKubectl, DEFAULT_KUBECTL_LIMITS } from '../../../../src/cli/kubectl/kubectl.ts';
+import { eventually } from '../../../support/eventually.ts';
 import { clusterCase } from '../harness/case.ts';
 import { registerCleanup } from '../harness/cleanup.ts';
 import { diagnose, HEALTHY, START_MS, waitForFirstLine, ZOOKEEPER } from '../harness/diagnosing.ts';

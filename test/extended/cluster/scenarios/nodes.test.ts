@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { before } from 'node:test';
-import { eventually } from '../../support/eventually.ts';
+import { eventually } from '../../../support/eventually.ts';
 import { cacheFolder } from '../harness/cache.ts';
 import { clusterCase, formatSeconds } from '../harness/case.ts';
 import { diagnose } from '../harness/diagnosing.ts';

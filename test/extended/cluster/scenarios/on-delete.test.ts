@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { before } from 'node:test';
-import { runInject } from '../../cli/manifests/fixtures.ts';
+import { runInject } from '../../../cli/inject/fixtures.ts';
 import { clusterCase } from '../harness/case.ts';
 import { makeNamespace } from '../harness/namespace.ts';
 import { buildPlaceholderSet } from '../harness/placeholder-set.ts';

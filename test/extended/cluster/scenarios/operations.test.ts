@@ -1,9 +1,9 @@
 // Runs everyday kubectl commands against the gated example. gate.test.ts has the rollouts.
 import assert from 'node:assert/strict';
 import { before } from 'node:test';
-import type { Report } from '../../../src/model/report.ts';
-import { eventually } from '../../support/eventually.ts';
-import { startProgram } from '../../support/programs.ts';
+import type { Report } from '../../../../src/common/model/report.ts';
+import { eventually } from '../../../support/eventually.ts';
+import { startProgram } from '../../../support/programs.ts';
 import { clusterCase, formatSeconds } from '../harness/case.ts';
 import {
   type Ensemble,

@@ -1,6 +1,6 @@
 import { before } from 'node:test';
-import { runInject } from '../../cli/manifests/fixtures.ts';
-import { eventually } from '../../support/eventually.ts';
+import { runInject } from '../../../cli/inject/fixtures.ts';
+import { eventually } from '../../../support/eventually.ts';
 import { clusterCase, formatSeconds } from '../harness/case.ts';
 import { HEALTHY, START_MS, waitForFirstLine } from '../harness/diagnosing.ts';
 import { getPod, isReady } from '../harness/ensemble.ts';

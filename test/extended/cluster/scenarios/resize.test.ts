@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { EnsembleDiagnosis } from '../../../src/cli/inspection/analyze/schema.ts';
-import { eventually } from '../../support/eventually.ts';
+import type { EnsembleDiagnosis } from '../../../../src/cli/diagnose/analyze/schema.ts';
+import { eventually } from '../../../support/eventually.ts';
 import { clusterCase } from '../harness/case.ts';
 import { fetchReport, getPod, isReady, waitUntilHealthy } from '../harness/ensemble.ts';
 import { startFaultInjector } from '../harness/fault-injector.ts';

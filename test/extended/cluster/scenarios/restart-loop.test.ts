@@ -1,9 +1,9 @@
 // A liveness probe that asks a closed port kills every working server about a minute after its start.
 
 import assert from 'node:assert/strict';
-import { diagnosisSchema } from '../../../src/cli/inspection/analyze/schema.ts';
-import { listPlanCommands } from '../../cli/inspection/analyze/plan-commands.ts';
-import { eventually } from '../../support/eventually.ts';
+import { diagnosisSchema } from '../../../../src/cli/diagnose/analyze/schema.ts';
+import { listPlanCommands } from '../../../cli/diagnose/analyze/plan-commands.ts';
+import { eventually } from '../../../support/eventually.ts';
 import { ALL_PODS, changeTemplate } from '../faults/ensemble.ts';
 import { withNamespace } from '../faults/fault.ts';
 import { clusterCase } from '../harness/case.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { before } from 'node:test';
 import { parseAllDocuments, stringify } from 'yaml';
-import { runInject } from '../../cli/manifests/fixtures.ts';
-import { eventually } from '../../support/eventually.ts';
+import { runInject } from '../../../cli/inject/fixtures.ts';
+import { eventually } from '../../../support/eventually.ts';
 import { clusterCase, formatSeconds } from '../harness/case.ts';
 import { type Ensemble, getPod, isReady, waitUntilHealthy } from '../harness/ensemble.ts';
 import { IMAGES } from '../harness/images.ts';

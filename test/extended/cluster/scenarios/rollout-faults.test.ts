@@ -3,8 +3,8 @@
  * ledger before it checks the command's output, so that a failure names the harm and not a message.
  */
 import assert from 'node:assert/strict';
-import type { EnsembleDiagnosis } from '../../../src/cli/inspection/analyze/schema.ts';
-import { eventually } from '../../support/eventually.ts';
+import type { EnsembleDiagnosis } from '../../../../src/cli/diagnose/analyze/schema.ts';
+import { eventually } from '../../../support/eventually.ts';
 import { clusterCase } from '../harness/case.ts';
 import { getPod, isReady, type Pod } from '../harness/ensemble.ts';
 import { startFaultInjector } from '../harness/fault-injector.ts';

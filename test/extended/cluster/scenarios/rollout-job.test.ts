@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { deployFolder } from '../../deploy/render.ts';
+import { deployFolder } from '../../../deploy/render.ts';
 import { clusterCase } from '../harness/case.ts';
 import { getPod } from '../harness/ensemble.ts';
 import { IMAGES } from '../harness/images.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { before } from 'node:test';
-import { runInject } from '../../cli/manifests/fixtures.ts';
-import { eventually } from '../../support/eventually.ts';
+import { runInject } from '../../../cli/inject/fixtures.ts';
+import { eventually } from '../../../support/eventually.ts';
 import { clusterCase } from '../harness/case.ts';
 import {
   fetchReport,

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { diagnosisSchema } from '../../../src/cli/inspection/analyze/schema.ts';
-import type { Report } from '../../../src/model/report.ts';
-import { deployFolder } from '../../deploy/render.ts';
-import { eventually } from '../../support/eventually.ts';
+import { diagnosisSchema } from '../../../../src/cli/diagnose/analyze/schema.ts';
+import type { Report } from '../../../../src/common/model/report.ts';
+import { deployFolder } from '../../../deploy/render.ts';
+import { eventually } from '../../../support/eventually.ts';
 import { clusterCase, formatSeconds } from '../harness/case.ts';
 import {
   type Ensemble,

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { before } from 'node:test';
 import { stringify } from 'yaml';
-import { eventually } from '../../support/eventually.ts';
+import { eventually } from '../../../support/eventually.ts';
 import { clusterCase, formatSeconds } from '../harness/case.ts';
 import { type Ensemble, fetchReport, getPod, isReady } from '../harness/ensemble.ts';
 import { type FaultInjector, startFaultInjector } from '../harness/fault-injector.ts';

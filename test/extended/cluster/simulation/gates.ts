@@ -21,7 +21,7 @@ const component = z.looseObject({
 
 /** Reads the gate's settings from its component in `deploy/`. */
 export function readShippedGate(): Gate {
-  const file = join(import.meta.dirname, '../../../deploy/components/gate/gate.yaml');
+  const file = join(import.meta.dirname, '../../../../deploy/components/gate/gate.yaml');
   const { spec } = component.parse(parse(readFileSync(file, 'utf8')));
   const [{ env, readinessProbe }] = spec.template.spec.containers;
   const asked = env.find(({ name }) => name === 'QUORUM_PROBE_ASK')?.value?.split(',') ?? [];

@@ -1,4 +1,4 @@
-import type { DnsAnswer } from '../../../src/model/names.ts';
+import type { DnsAnswer } from '../../../../src/common/model/names.ts';
 import type { Member } from './member.ts';
 
 /** Simulated cluster DNS, which publishes a pod after one second and caches its responses. */

@@ -1,10 +1,10 @@
-import type { DnsAnswer } from '../../../src/model/names.ts';
-import type { PodManagementPolicy } from '../../../src/model/settings.ts';
 import {
   findMissingPodBlockedByReadiness,
   INITIAL_MISSING_POD_STATE,
   updateMissingPodState,
-} from '../../../src/quorum/readiness/missing-pod.ts';
+} from '../../../../src/agent/quorum/readiness/missing-pod.ts';
+import type { DnsAnswer } from '../../../../src/common/model/names.ts';
+import type { PodManagementPolicy } from '../../../../src/common/model/settings.ts';
 import { countMajority, getPodName, isDeleted, type Member } from './member.ts';
 import { type NameServer, updateAnswer } from './names.ts';
 

@@ -1,4 +1,4 @@
-import { randomNumbers } from '../../support/random.ts';
+import { randomNumbers } from '../../../support/random.ts';
 import type { Controller, Pod, StatefulSet } from './controller.ts';
 import { createEnsemble } from './ensemble.ts';
 import {

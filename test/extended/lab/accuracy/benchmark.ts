@@ -6,7 +6,7 @@ import { spawn } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import * as z from 'zod';
-import { buildTestProgramCommand, waitForExit } from '../../support/programs.ts';
+import { buildTestProgramCommand, waitForExit } from '../../../support/programs.ts';
 import { stageCheckout } from '../harness/agent.ts';
 import { checkRequirements } from '../harness/requirements.ts';
 import { getWorkspace } from '../harness/workspace.ts';
@@ -122,7 +122,7 @@ const sentenceModuleSchema = z.object({
 
 /** The catalogue is part of the source. A release that has none exports no sentence either. */
 async function readSentenceCodes(checkout: string): Promise<Record<string, string>> {
-  const file = resolve(checkout, 'src/problems/outage-causes.ts');
+  const file = resolve(checkout, 'src/common/problems/outage-causes.ts');
   if (!existsSync(file)) return {};
   const { OUTAGE_SENTENCES } = sentenceModuleSchema.parse({ ...(await import(file)) });
   return Object.fromEntries(
@@ -131,7 +131,7 @@ async function readSentenceCodes(checkout: string): Promise<Record<string, strin
 }
 
 async function runJob(job: Job): Promise<ScenarioResult> {
-  const command = buildTestProgramCommand('lab/accuracy/worker.ts', JSON.stringify(job));
+  const command = buildTestProgramCommand('extended/lab/accuracy/worker.ts', JSON.stringify(job));
   const code = await waitForExit(
     spawn('unshare', ['--net', ...command], { stdio: ['pipe', process.stderr, 'inherit'] }),
   );

@@ -1,5 +1,5 @@
-import type { Report } from '../../../src/model/report.ts';
-import { groupFindingsByCause } from '../../../src/problems/finding-groups.ts';
+import type { Report } from '../../../../src/common/model/report.ts';
+import { groupFindingsByCause } from '../../../../src/common/problems/finding-groups.ts';
 import { type CauseObservation, observeCause } from './causes/observation.ts';
 import type { Sampler } from './sampler.ts';
 import {

@@ -3,7 +3,7 @@ import { Agent, get } from 'node:http';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Report } from '../../../src/model/report.ts';
+import type { Report } from '../../../../src/common/model/report.ts';
 import { AGENT_PORT } from '../harness/agent.ts';
 import { CHECK_TIMEOUT_MS, createHttpClient, WRITE_TIMEOUT_MS } from '../harness/client.ts';
 import type { Member } from '../harness/members.ts';

@@ -1,15 +1,15 @@
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { IMAGE_FLAGS } from '../../support/image-flags.ts';
-import { copyImageFiles } from '../../support/image-layout.ts';
-import { run } from '../../support/programs.ts';
+import { IMAGE_FLAGS } from '../../../support/image-flags.ts';
+import { copyImageFiles } from '../../../support/image-layout.ts';
+import { run } from '../../../support/programs.ts';
 import type { Pod } from './fabric.ts';
 import { type RunningProcess, start, UIDS } from './processes.ts';
 import { getWorkspace } from './workspace.ts';
 
 export const AGENT_PORT = 4888;
 
-const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
+const ROOT = fileURLToPath(new URL('../../../../', import.meta.url));
 
 let staged: Promise<string> | undefined;
 

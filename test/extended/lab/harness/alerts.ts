@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Prometheus } from '../../support/prometheus.ts';
-import { TimingError } from '../../support/timing.ts';
+import type { Prometheus } from '../../../support/prometheus.ts';
+import { TimingError } from '../../../support/timing.ts';
 import type { Ensemble } from './ensemble.ts';
 import type { Member } from './members.ts';
 import { SCRAPE_SECONDS } from './prometheus.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Report } from '../../../src/model/report.ts';
+import type { Report } from '../../../../src/common/model/report.ts';
 import { AGENT_PORT } from './agent.ts';
 import type { Fabric } from './fabric.ts';
 import { combineProcesses, type RunningProcess } from './processes.ts';

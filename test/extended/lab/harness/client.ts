@@ -1,6 +1,6 @@
 /** The shared parts of the clients in `systems/`. A client must run in the fabric's namespace. */
 import { statSync } from 'node:fs';
-import { openConnection } from '../../../src/collectors/server/connection.ts';
+import { openConnection } from '../../../../src/systems/shared/status/connection.ts';
 import type { Place } from './system.ts';
 
 /** A client of one member. A call that throws or times out counts as `false`. */

@@ -1,7 +1,7 @@
 import { chmod, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
-import { createCertificateAuthority } from '../../support/certificates.ts';
+import { createCertificateAuthority } from '../../../support/certificates.ts';
 import { getWorkspace } from './workspace.ts';
 
 export const PASSWORD = 'lab-password';

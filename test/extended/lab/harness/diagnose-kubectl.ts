@@ -1,19 +1,19 @@
 import { spawn } from 'node:child_process';
 import { createServer } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { DataCollectionDependencies } from '../../../src/cli/inspection/collect/read-pod.ts';
+import type { DataCollectionDependencies } from '../../../../src/cli/diagnose/collect/read-pod.ts';
 import {
   type KubectlResult,
   type PortForward,
   parseKubectlError,
-} from '../../../src/cli/kubernetes/kubectl.ts';
+} from '../../../../src/cli/kubectl/kubectl.ts';
 import {
   createDisruptionBudget,
   createService,
   createStatefulSet,
   fakeKubectlGet,
   pod,
-} from '../../cli/inspection/fake-cluster.ts';
+} from '../../../cli/diagnose/fake-cluster.ts';
 import type { Fabric } from './fabric.ts';
 
 /** Returns the Kubernetes name of a lab pod. */

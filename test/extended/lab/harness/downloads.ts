@@ -3,7 +3,7 @@ import { mkdir, readdir, readFile, rename, rm } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { run } from '../../support/programs.ts';
+import { run } from '../../../support/programs.ts';
 import { getWorkspace } from './workspace.ts';
 
 /** Downloads the dependencies that the lab folder `home` declares into an empty directory. */

@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
-import { buildTestProgramCommand, waitForExit } from '../../support/programs.ts';
+import { buildTestProgramCommand, waitForExit } from '../../../support/programs.ts';
 import type { Fabric } from './fabric.ts';
 
 /**

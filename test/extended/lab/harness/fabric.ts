@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
-import { run } from '../../support/programs.ts';
+import { run } from '../../../support/programs.ts';
 import { deleteNamespace, getWorkspace } from './workspace.ts';
 
 /** One pod: a network namespace with loopback and an eth0. */

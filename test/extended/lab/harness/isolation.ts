@@ -3,8 +3,8 @@
  * a route out, so a client that dials a pod from outside the fabric fails at once. Only downloads leave it.
  */
 import { spawnSync } from 'node:child_process';
-import { resolveTestPath } from '../../runner/parts.ts';
-import { run } from '../../support/programs.ts';
+import { resolveTestPath } from '../../../runner/parts.ts';
+import { run } from '../../../support/programs.ts';
 
 const OFFLINE = resolveTestPath('../.ci/offline');
 const RUNNER_NAMESPACE_VARIABLE = 'QUORUM_LAB_RUNNER_NAMESPACE';

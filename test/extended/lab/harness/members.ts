@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { run } from '../../support/programs.ts';
+import { run } from '../../../support/programs.ts';
 import type { Fabric, Pod } from './fabric.ts';
 import { installRedirectRules, type MeshOptions } from './mesh.ts';
 import { type RunningProcess, UIDS } from './processes.ts';

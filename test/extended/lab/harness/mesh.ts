@@ -1,4 +1,4 @@
-import { run } from '../../support/programs.ts';
+import { run } from '../../../support/programs.ts';
 import { installAmbientRules } from '../systems/ztunnel/ztunnel.ts';
 import type { Pod } from './fabric.ts';
 import { UIDS } from './processes.ts';

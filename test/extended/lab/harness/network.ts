@@ -1,5 +1,5 @@
 /** Network faults and layouts beyond the drop rules of `Fabric`. */
-import { run } from '../../support/programs.ts';
+import { run } from '../../../support/programs.ts';
 import { type Fabric, getInterfaceName, type Pod } from './fabric.ts';
 import type { Place } from './system.ts';
 

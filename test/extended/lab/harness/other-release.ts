@@ -4,7 +4,7 @@
  * requests pass unchanged.
  */
 import { createServer } from 'node:http';
-import type { Report } from '../../../src/model/report.ts';
+import type { Report } from '../../../../src/common/model/report.ts';
 
 const [release, probePort, port, ...others] = process.argv.slice(2);
 

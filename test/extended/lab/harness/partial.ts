@@ -1,4 +1,4 @@
-import type { Finding } from '../../../src/model/report.ts';
+import type { Finding } from '../../../../src/common/model/report.ts';
 import type { Fabric, NetworkFault, Pod } from './fabric.ts';
 import type { Watch } from './watch.ts';
 

@@ -1,5 +1,5 @@
 /** Usage: PORT ADDRESS... Tests the port of all addresses without a pause, and prints each round's results. */
-import { probePort } from '../../../src/collectors/port-test.ts';
+import { probePort } from '../../../../src/agent/evidence/port-test.ts';
 
 const [port, ...addresses] = process.argv.slice(2);
 const options = { awaitsServer: true, holdMs: 500 };

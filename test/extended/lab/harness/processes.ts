@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
-import { waitForExit } from '../../support/programs.ts';
+import { waitForExit } from '../../../support/programs.ts';
 
 /** The uids of a pod's containers; the proxy's is Istio's. */
 export const UIDS = { application: 1001, agent: 1002, proxy: 1337, tools: 65534 } as const;

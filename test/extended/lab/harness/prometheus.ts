@@ -1,10 +1,10 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { buildRuleFile } from '../../../deploy/generate/prometheus/rules.ts';
-import { DEFAULT_SETTINGS } from '../../../deploy/generate/prometheus/settings.ts';
-import { run } from '../../support/programs.ts';
-import { type Prometheus, startPrometheus as start } from '../../support/prometheus.ts';
-import { speedUpRules } from '../../support/quick-rules.ts';
+import { buildRuleFile } from '../../../../deploy/generate/prometheus/rules.ts';
+import { DEFAULT_SETTINGS } from '../../../../deploy/generate/prometheus/settings.ts';
+import { run } from '../../../support/programs.ts';
+import { type Prometheus, startPrometheus as start } from '../../../support/prometheus.ts';
+import { speedUpRules } from '../../../support/quick-rules.ts';
 import { AGENT_PORT } from './agent.ts';
 import type { Fabric } from './fabric.ts';
 import { getWorkspace } from './workspace.ts';

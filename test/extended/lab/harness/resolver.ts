@@ -2,7 +2,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { run } from '../../support/programs.ts';
+import { run } from '../../../support/programs.ts';
 import type { Fabric, Pod } from './fabric.ts';
 import { start, UIDS } from './processes.ts';
 import { getWorkspace } from './workspace.ts';

@@ -1,4 +1,4 @@
-import type { Report } from '../../../src/model/report.ts';
+import type { Report } from '../../../../src/common/model/report.ts';
 
 /**
  * The result of `srvr`: the server's mode, `not-serving` (running without a quorum), `refused` (no

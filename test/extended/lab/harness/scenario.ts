@@ -1,7 +1,7 @@
 /** Compares the sidecars of ZooKeeper with the mode that each server reports through `srvr`. */
 
 import assert from 'node:assert/strict';
-import { assertWithin } from '../../support/timing.ts';
+import { assertWithin } from '../../../support/timing.ts';
 import type { Agreement } from './agreement.ts';
 import { assertSourcesAgree, BOTH_SOURCES } from './both-sources.ts';
 import type { Ensemble } from './ensemble.ts';

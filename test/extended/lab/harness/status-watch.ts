@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { TimingError } from '../../support/timing.ts';
+import { TimingError } from '../../../support/timing.ts';
 
 /** Polls whether each server reports that it is serving. */
 export interface StatusWatch {

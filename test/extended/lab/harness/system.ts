@@ -1,6 +1,6 @@
 import { join } from 'node:path';
-import { eventually } from '../../support/eventually.ts';
-import { run } from '../../support/programs.ts';
+import { eventually } from '../../../support/eventually.ts';
+import { run } from '../../../support/programs.ts';
 import type { Fabric, Pod } from './fabric.ts';
 import {
   buildNamespaceArguments,

@@ -1,5 +1,5 @@
-import type { Report } from '../../../src/model/report.ts';
-import { TimingError } from '../../support/timing.ts';
+import type { Report } from '../../../../src/common/model/report.ts';
+import { TimingError } from '../../../support/timing.ts';
 import { AGENT_PORT } from './agent.ts';
 import { BOTH_SOURCES, SECOND_PORT } from './both-sources.ts';
 import type { Fabric } from './fabric.ts';
@@ -59,7 +59,7 @@ export function startWatch(fabric: Fabric, clientPort: number | null = null): Wa
   });
   const listeners = new Set<(sample: Sample) => void>();
   const states: PodState[] = fabric.pods.map(() => EMPTY_STATE);
-  const poller = startInFabric(fabric, 'lab/harness/poller.ts', [targets], (line) => {
+  const poller = startInFabric(fabric, 'extended/lab/harness/poller.ts', [targets], (line) => {
     const sample: Sample = JSON.parse(line);
     states[sample.pod] = merge(states[sample.pod] ?? EMPTY_STATE, sample);
     for (const listener of listeners) listener(sample);

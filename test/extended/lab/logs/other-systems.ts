@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { run } from '../../support/programs.ts';
+import { run } from '../../../support/programs.ts';
 import { start, UIDS } from '../harness/processes.ts';
 import { getPodDnsName, startResolver } from '../harness/resolver.ts';
 import type { Place } from '../harness/system.ts';

@@ -1,5 +1,5 @@
 // Records the fixtures in test/fixtures/logs from real servers. It needs root, like the lab, and strace.
-// Usage: node test/lab/logs/record.ts PROFILE [SCENARIO...]
+// Usage: node test/extended/lab/logs/record.ts PROFILE [SCENARIO...]
 import { fetchCassandra } from '../systems/cassandra/cassandra.ts';
 import { fetchElasticsearch } from '../systems/elasticsearch/elasticsearch.ts';
 import { createKafkaLauncher, KAFKA_SCENARIOS } from './kafka.ts';

@@ -2,14 +2,14 @@ import { execFileSync } from 'node:child_process';
 import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
-import { eventually } from '../../support/eventually.ts';
-import { run } from '../../support/programs.ts';
+import { eventually } from '../../../support/eventually.ts';
+import { run } from '../../../support/programs.ts';
 import { createFabric } from '../harness/fabric.ts';
 import { type RunningProcess, UIDS } from '../harness/processes.ts';
 import type { Place } from '../harness/system.ts';
 import { getWorkspace } from '../harness/workspace.ts';
 
-const FIXTURES = join(import.meta.dirname, '../../fixtures/logs');
+const FIXTURES = join(import.meta.dirname, '../../../fixtures/logs');
 const MAX_SAVED_LINES = 40;
 const LOG_TIMEOUT_MS = 90_000;
 

@@ -1,4 +1,4 @@
-import { run } from '../../support/programs.ts';
+import { run } from '../../../support/programs.ts';
 import { fetchPinnedFiles } from '../harness/downloads.ts';
 import { fetchPinnedJars } from '../harness/jars.ts';
 import { buildNamespaceArguments, UIDS } from '../harness/processes.ts';

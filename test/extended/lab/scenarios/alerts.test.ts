@@ -1,7 +1,11 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { expandVariables, listDashboardQueries, ONE_HOUR } from '../../deploy/dashboard-queries.ts';
-import type { Prometheus, Series } from '../../support/prometheus.ts';
+import {
+  expandVariables,
+  listDashboardQueries,
+  ONE_HOUR,
+} from '../../../deploy/dashboard-queries.ts';
+import type { Prometheus, Series } from '../../../support/prometheus.ts';
 import { queryAlerts, runAlertScenario } from '../harness/alerts.ts';
 import { createEnsemble, type Ensemble, startTogether } from '../harness/ensemble.ts';
 import type { NetworkFault } from '../harness/fabric.ts';

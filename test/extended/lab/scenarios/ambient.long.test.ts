@@ -3,9 +3,9 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { CAPTURES } from '../../support/captures.ts';
-import { eventually } from '../../support/eventually.ts';
-import { assertWithin } from '../../support/timing.ts';
+import { CAPTURES } from '../../../support/captures.ts';
+import { eventually } from '../../../support/eventually.ts';
+import { assertWithin } from '../../../support/timing.ts';
 import { AGENT_PORT } from '../harness/agent.ts';
 import { createEnsemble, type Ensemble, startTogether } from '../harness/ensemble.ts';
 import { startInFabric } from '../harness/fabric-program.ts';
@@ -181,7 +181,12 @@ describe('ZooKeeper behind the stand-in for ztunnel', { skip }, () => {
       const listAlarms = await watchAlarms();
       let writes = 0;
       const args = [String(PORTS.client), ...ensemble.fabric.pods.map(({ address }) => address)];
-      const writer = startInFabric(ensemble.fabric, 'lab/harness/writer.ts', args, () => writes++);
+      const writer = startInFabric(
+        ensemble.fabric,
+        'extended/lab/harness/writer.ts',
+        args,
+        () => writes++,
+      );
       t.after(() => writer.stop());
       await sleep(SOAK_SECONDS * 1000);
       record(createEmptyOutcome(NETWORK, `healthy for ${SOAK_SECONDS} s, ${writes} writes`));

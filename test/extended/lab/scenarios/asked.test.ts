@@ -1,5 +1,5 @@
 import { describe, it } from 'node:test';
-import { assertWithin } from '../../support/timing.ts';
+import { assertWithin } from '../../../support/timing.ts';
 import { createEnsemble, startTogether, waitForRegularHeartbeats } from '../harness/ensemble.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
 import { createEmptyOutcome, record } from '../harness/results.ts';

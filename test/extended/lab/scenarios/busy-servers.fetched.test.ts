@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Report } from '../../../src/model/report.ts';
+import type { Report } from '../../../../src/common/model/report.ts';
+import { run } from '../../../support/programs.ts';
 import { readCpuMs } from '../../bench/cost.ts';
 import { statusMiB } from '../../bench/memory.ts';
-import { run } from '../../support/programs.ts';
 import { AGENT_PORT } from '../harness/agent.ts';
 import {
   createEnsemble,
@@ -58,7 +58,7 @@ async function testBusyMember(
   const { fabric, watch, members } = ensemble;
   await new Promise((resolve) => {
     const args = [busy.pod.address, `${port}`, `${CLIENTS}`, ...protocol];
-    const clients = startInFabric(fabric, 'lab/harness/idle-clients.ts', args, resolve);
+    const clients = startInFabric(fabric, 'extended/lab/harness/idle-clients.ts', args, resolve);
     t.after(() => clients.stop());
   });
   // The lab's own polls would cost the sidecars far more than the clients do.

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { buildTestProgramCommand, run } from '../../support/programs.ts';
+import { buildTestProgramCommand, run } from '../../../support/programs.ts';
 import { createEnsemble } from '../harness/ensemble.ts';
 import { getMember, type Member } from '../harness/members.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
@@ -41,7 +41,7 @@ function query(
   ...statements: readonly string[]
 ): Promise<string> {
   const args = [pod.address, String(consistency), ...statements];
-  const client = buildTestProgramCommand('lab/systems/cassandra/query.ts', ...args);
+  const client = buildTestProgramCommand('extended/lab/systems/cassandra/query.ts', ...args);
   return run('ip', ['netns', 'exec', fabric.namespace, ...client]);
 }
 

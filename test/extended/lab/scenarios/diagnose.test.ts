@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, describe, it, type TestContext } from 'node:test';
-import { runDiagnoseWith } from '../../cli/inspection/fake-cluster.ts';
+import { runDiagnoseWith } from '../../../cli/diagnose/fake-cluster.ts';
 import { createLabKubectl, formatPodName } from '../harness/diagnose-kubectl.ts';
 import { createEnsemble, type Ensemble } from '../harness/ensemble.ts';
 import type { Member } from '../harness/members.ts';

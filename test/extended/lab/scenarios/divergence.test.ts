@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { buildTestProgramCommand, run } from '../../support/programs.ts';
+import { buildTestProgramCommand, run } from '../../../support/programs.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
 import { groupByRole, waitUntilSettled } from '../harness/scenario.ts';
 import { startComparingEnsemble, writeBurst } from './shared/divergence.ts';
@@ -46,7 +46,11 @@ test('a member that ran standalone and rejoined is named, stays ready, and holds
     ensemble.watch.states.map(({ readyz }) => readyz),
     [200, 200, 200],
   );
-  const client = buildTestProgramCommand('lab/harness/stop-client.ts', '8s', leader.pod.address);
+  const client = buildTestProgramCommand(
+    'extended/lab/harness/stop-client.ts',
+    '8s',
+    leader.pod.address,
+  );
   const answer = await run('ip', ['netns', 'exec', ensemble.fabric.namespace, ...client]);
   assert.match(answer, / 503 /, "the leader's stop must be held");
   await ensemble.watch.until('the leader reports the reason', TIMEOUT_MS, (states) =>

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { run } from '../../support/programs.ts';
+import { run } from '../../../support/programs.ts';
 import { getMember } from '../harness/members.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
 import { getPodDnsName } from '../harness/resolver.ts';

@@ -1,10 +1,13 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { buildEnvoyAdminUrlPaths, ENVOY_ADMIN_PORT } from '../../../src/collectors/envoy/admin.ts';
-import type { Report } from '../../../src/model/report.ts';
-import { getField, getList, getString } from '../../../src/util/pure/json-fields.ts';
-import { run } from '../../support/programs.ts';
+import {
+  buildEnvoyAdminUrlPaths,
+  ENVOY_ADMIN_PORT,
+} from '../../../../src/agent/evidence/mesh/admin.ts';
+import type { Report } from '../../../../src/common/model/report.ts';
+import { getField, getList, getString } from '../../../../src/common/util/pure/json-fields.ts';
+import { run } from '../../../support/programs.ts';
 import { createEnsemble, type Ensemble, startTogether } from '../harness/ensemble.ts';
 import type { Pod } from '../harness/fabric.ts';
 import { type Delivery, ENVOY, type EnvoyOptions } from '../harness/mesh.ts';

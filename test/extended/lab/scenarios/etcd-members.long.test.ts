@@ -1,7 +1,7 @@
 // Runs the command that `diagnose` prints for a voter that was registered but never started.
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { listUnstartedVoterSteps } from '../../../src/cli/profiles/etcd-members.ts';
+import { listUnstartedVoterSteps } from '../../../../src/systems/etcd/voters.ts';
 import { startEnsemble } from '../harness/ensemble.ts';
 import { getMember } from '../harness/members.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { appendFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { groupFindingsByCause } from '../../../src/problems/finding-groups.ts';
+import { groupFindingsByCause } from '../../../../src/common/problems/finding-groups.ts';
 import { stageAgent, startAgent } from '../harness/agent.ts';
 import {
   createEnsemble,
@@ -86,7 +86,12 @@ describe('the first finding', { skip }, () => {
           const dropped = Object.fromEntries(pods.map((pod) => [pod.address, faults[pod.index]]));
           await new Promise((resolve) => {
             const args = [JSON.stringify({ address, zone, dropped })];
-            const server = startInFabric(fabric, 'lab/harness/lossy-resolver.ts', args, resolve);
+            const server = startInFabric(
+              fabric,
+              'extended/lab/harness/lossy-resolver.ts',
+              args,
+              resolve,
+            );
             t.after(() => server.stop());
           });
         },

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { run } from '../../support/programs.ts';
+import { run } from '../../../support/programs.ts';
 import { type Ensemble, startEnsemble, waitUntilHealthy } from '../harness/ensemble.ts';
 import { collectFindings } from '../harness/measure.ts';
 import { getMember } from '../harness/members.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, describe, it } from 'node:test';
-import { assertWithin } from '../../support/timing.ts';
+import { assertWithin } from '../../../support/timing.ts';
 import { createEnsemble, type Ensemble, startTogether } from '../harness/ensemble.ts';
 import { startInFabric } from '../harness/fabric-program.ts';
 import type { Member } from '../harness/members.ts';
@@ -110,7 +110,7 @@ function requestStops({ fabric }: Ensemble, members: readonly Member[]) {
   const addresses = members.map(({ pod }) => pod.address);
   const program = startInFabric(
     fabric,
-    'lab/harness/stop-client.ts',
+    'extended/lab/harness/stop-client.ts',
     ['60s', ...addresses],
     (line) => {
       lines.push(line);

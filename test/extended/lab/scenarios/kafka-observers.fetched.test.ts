@@ -56,6 +56,11 @@ async function requestStop(ensemble: Ensemble, index: number): Promise<string | 
   const response = new Promise<string>((resolve) => {
     onLine = resolve;
   });
-  const program = startInFabric(ensemble.fabric, 'lab/harness/stop-client.ts', args, onLine);
+  const program = startInFabric(
+    ensemble.fabric,
+    'extended/lab/harness/stop-client.ts',
+    args,
+    onLine,
+  );
   return (await response.finally(() => program.stop())).split(' ')[1];
 }

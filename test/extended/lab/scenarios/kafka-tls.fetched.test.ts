@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { run } from '../../support/programs.ts';
+import { run } from '../../../support/programs.ts';
 import { type Ensemble, startEnsemble, waitUntilHealthy } from '../harness/ensemble.ts';
 import { getInterfaceName } from '../harness/fabric.ts';
 import { startInFabric } from '../harness/fabric-program.ts';
@@ -93,7 +93,7 @@ async function testCatchUp(ensemble: Ensemble, { keyStore }: TlsFiles): Promise<
       ...['dev', getInterfaceName(lagging.pod), 'root', ...queue],
     ]);
   await lagging.server.stop('SIGKILL');
-  const writer = 'lab/systems/kafka/write-metadata.ts';
+  const writer = 'extended/lab/systems/kafka/write-metadata.ts';
   const written = await readFirstLine(ensemble, writer, [leader.pod.address, keyStore, '15']);
   assert.equal(written, 'done');
   // At this rate, the controller needs a minute to fetch 15 MB.
@@ -106,7 +106,7 @@ async function testCatchUp(ensemble: Ensemble, { keyStore }: TlsFiles): Promise<
       (states) => states[index]?.report?.quorum.fault === 'syncing',
     );
     const readyMs = watch.when(index, 10_000, ({ readyz }) => readyz === 200);
-    const stop = await readFirstLine(ensemble, 'lab/harness/stop-client.ts', [
+    const stop = await readFirstLine(ensemble, 'extended/lab/harness/stop-client.ts', [
       '8s',
       other.pod.address,
     ]);

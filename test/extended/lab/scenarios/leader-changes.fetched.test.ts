@@ -10,27 +10,27 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { buildRuleFile, type RuleFile } from '../../../deploy/generate/prometheus/rules.ts';
-import { DEFAULT_SETTINGS } from '../../../deploy/generate/prometheus/settings.ts';
-import { markdown } from '../../bench/table.ts';
-import { defineOutage, delayHistory, LOST } from '../../deploy/paging/history.ts';
+import { buildRuleFile, type RuleFile } from '../../../../deploy/generate/prometheus/rules.ts';
+import { DEFAULT_SETTINGS } from '../../../../deploy/generate/prometheus/settings.ts';
+import { defineOutage, delayHistory, LOST } from '../../../deploy/paging/history.ts';
 import {
   COMPARING_PAGES,
   type LeaderChange,
   listLeaderChanges,
-} from '../../deploy/paging/leader-changes.ts';
-import { createRandom } from '../../deploy/paging/random.ts';
+} from '../../../deploy/paging/leader-changes.ts';
+import { createRandom } from '../../../deploy/paging/random.ts';
 import {
   POLL_SECONDS,
   type Poll,
   pollAlerts,
   type Scraping,
   serveHistories,
-} from '../../deploy/paging/replay.ts';
-import { GROUP_WAIT_SECONDS, readPagingRules } from '../../deploy/paging/score.ts';
-import { type Prometheus, startPrometheus } from '../../support/prometheus.ts';
-import { TimingError } from '../../support/timing.ts';
-import { isInstalled, skipWithout } from '../../support/tools.ts';
+} from '../../../deploy/paging/replay.ts';
+import { GROUP_WAIT_SECONDS, readPagingRules } from '../../../deploy/paging/score.ts';
+import { type Prometheus, startPrometheus } from '../../../support/prometheus.ts';
+import { TimingError } from '../../../support/timing.ts';
+import { isInstalled, skipWithout } from '../../../support/tools.ts';
+import { markdown } from '../../bench/table.ts';
 import { checkRequirements } from '../harness/requirements.ts';
 import { buildPrometheus3 } from '../systems/prometheus/prometheus-3.ts';
 import {

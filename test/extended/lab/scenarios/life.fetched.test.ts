@@ -1,4 +1,4 @@
-/** Takes the servers that CI does not install through the states of `test/life/table.ts`. */
+/** Takes the servers that CI does not install through the states of `test/extended/life/table.ts`. */
 import { test } from 'node:test';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
 import { fetchCassandra } from '../systems/cassandra/cassandra.ts';

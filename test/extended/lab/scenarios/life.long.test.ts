@@ -1,4 +1,4 @@
-/** Takes Debian's servers through the states of `test/life/table.ts`. */
+/** Takes Debian's servers through the states of `test/extended/life/table.ts`. */
 import assert from 'node:assert/strict';
 import { appendFile } from 'node:fs/promises';
 import { join } from 'node:path';

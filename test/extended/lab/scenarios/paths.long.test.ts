@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { run } from '../../support/programs.ts';
+import { run } from '../../../support/programs.ts';
 import { createEnsemble, type Ensemble, startTogether } from '../harness/ensemble.ts';
 import type { Fabric } from '../harness/fabric.ts';
 import { startInFabric } from '../harness/fabric-program.ts';
@@ -145,7 +145,7 @@ function startWriter(ensemble: Ensemble, bytes: number): ReturnType<typeof start
   // The leader's own clients do not wait for the follower that is broken.
   const { leader } = groupByRole(ensemble);
   const args = [String(PORTS.client), leader.pod.address, `--bytes=${bytes}`];
-  return startInFabric(ensemble.fabric, 'lab/harness/writer.ts', args, () => {});
+  return startInFabric(ensemble.fabric, 'extended/lab/harness/writer.ts', args, () => {});
 }
 
 /** Pauses and resumes a server in a loop. Returns a function that ends the loop. */

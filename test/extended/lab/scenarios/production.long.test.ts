@@ -3,8 +3,8 @@ import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { createCertificateAuthority } from '../../support/certificates.ts';
-import { assertWithin } from '../../support/timing.ts';
+import { createCertificateAuthority } from '../../../support/certificates.ts';
+import { assertWithin } from '../../../support/timing.ts';
 import { createEnsemble, type Ensemble, startTogether } from '../harness/ensemble.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
 import { groupByRole, waitUntilSettled } from '../harness/scenario.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { MIN_DOWN_AFTER_MS } from '../../../src/cli/profiles/detection-rules.ts';
-import { PAUSE_MS } from '../../../src/cli/rollout/handover/redis/sentinel-failover.ts';
-import { eventually } from '../../support/eventually.ts';
+import { MIN_DOWN_AFTER_MS } from '../../../../src/systems/cli.ts';
+import { PAUSE_MS } from '../../../../src/systems/redis-sentinel/failover/failover.ts';
+import { eventually } from '../../../support/eventually.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
 import type { RedisMember } from '../systems/redis/with-password.ts';
 import { startCluster, startSentinels, waitForReply } from '../systems/redis/with-password.ts';

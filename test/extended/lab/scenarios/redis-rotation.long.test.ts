@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { redisSentinel } from '../../../src/profiles/redis-sentinel.ts';
+import { redisSentinel } from '../../../../src/systems/redis-sentinel/profile.ts';
 import { PASSWORD } from '../harness/credentials.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
 import { startSentinels, waitForReply } from '../systems/redis/with-password.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { assertWithin } from '../../support/timing.ts';
+import { assertWithin } from '../../../support/timing.ts';
 import { createEnsemble, type Ensemble, startTogether } from '../harness/ensemble.ts';
 import type { Pod } from '../harness/fabric.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';

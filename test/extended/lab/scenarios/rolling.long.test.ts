@@ -1,6 +1,6 @@
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { assertWithin, TimingError } from '../../support/timing.ts';
+import { assertWithin, TimingError } from '../../../support/timing.ts';
 import { createEnsemble, type Ensemble } from '../harness/ensemble.ts';
 import { startInFabric } from '../harness/fabric-program.ts';
 import type { Member } from '../harness/members.ts';
@@ -56,7 +56,7 @@ async function measureInterruption(
   const addresses = ensemble.fabric.pods.map(({ address }) => address);
   const writer = startInFabric(
     ensemble.fabric,
-    'lab/harness/writer.ts',
+    'extended/lab/harness/writer.ts',
     [String(PORTS.client), ...addresses],
     (line) => written.push(Number(line)),
   );

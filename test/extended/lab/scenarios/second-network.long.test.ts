@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { eventually } from '../../support/eventually.ts';
-import { run } from '../../support/programs.ts';
+import { eventually } from '../../../support/eventually.ts';
+import { run } from '../../../support/programs.ts';
 import {
   createEnsemble,
   type Ensemble,
@@ -169,7 +169,9 @@ async function readFirstLine(
   args: readonly string[],
 ): Promise<string> {
   const lines: string[] = [];
-  const running = startInFabric(fabric, `lab/harness/${program}`, args, (line) => lines.push(line));
+  const running = startInFabric(fabric, `extended/lab/harness/${program}`, args, (line) =>
+    lines.push(line),
+  );
   try {
     return await eventually({
       what: `${program} ${args.join(' ')} prints a result`,

@@ -26,7 +26,12 @@ function defineZooKeeperCase(title: string, configuration: string[], more?: Part
 }
 
 function startWriter({ fabric, pod }: Member): void {
-  startInFabric(fabric, 'lab/harness/writer.ts', [String(PORTS.client), pod.address], () => {});
+  startInFabric(
+    fabric,
+    'extended/lab/harness/writer.ts',
+    [String(PORTS.client), pod.address],
+    () => {},
+  );
 }
 
 async function defineTlsZooKeeper(label: string, { key, cert }: Credentials): Promise<System> {

@@ -50,7 +50,7 @@ async function loadAndRest(ensemble: Ensemble, network: string): Promise<void> {
   const addresses = ensemble.fabric.pods.map(({ address }) => address);
   const args = [String(PORTS.client), ...addresses, '--pause-ms=0'];
   const writers = Array.from({ length: WRITERS }, () =>
-    startInFabric(ensemble.fabric, 'lab/harness/writer.ts', args, () => {
+    startInFabric(ensemble.fabric, 'extended/lab/harness/writer.ts', args, () => {
       written += 1;
     }),
   );

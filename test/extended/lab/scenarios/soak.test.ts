@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { TimingError } from '../../support/timing.ts';
+import { TimingError } from '../../../support/timing.ts';
 import { watchAgreement } from '../harness/agreement.ts';
 import { createEnsemble, startTogether } from '../harness/ensemble.ts';
 import { startInFabric } from '../harness/fabric-program.ts';
@@ -30,7 +30,9 @@ describe('a healthy meshed ensemble under client load', { skip }, () => {
       const addresses = ensemble.fabric.pods.map(({ address }) => address);
       const args = [String(PORTS.client), ...addresses];
       for (let index = 0; index < WRITERS; index++) {
-        startInFabric(ensemble.fabric, 'lab/harness/writer.ts', args, (line) => written.push(line));
+        startInFabric(ensemble.fabric, 'extended/lab/harness/writer.ts', args, (line) =>
+          written.push(line),
+        );
       }
       const alarms = collectAlarms(ensemble);
       const logged = await measureLogs(ensemble.members);

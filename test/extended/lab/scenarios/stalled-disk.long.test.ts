@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { getField } from '../../../src/util/pure/json-fields.ts';
-import { eventually } from '../../support/eventually.ts';
-import { run } from '../../support/programs.ts';
-import { assertWithin } from '../../support/timing.ts';
+import { getField } from '../../../../src/common/util/pure/json-fields.ts';
+import { eventually } from '../../../support/eventually.ts';
+import { run } from '../../../support/programs.ts';
+import { assertWithin } from '../../../support/timing.ts';
 import { buildStallLibrary, resumeDisk, stallDisk } from '../accuracy/zookeeper/storage.ts';
 import { AGENT_PORT, stageAgent } from '../harness/agent.ts';
 import { createEnsemble, type Ensemble, startTogether } from '../harness/ensemble.ts';
@@ -55,7 +55,7 @@ async function startStallable(
 
 function startWriter({ fabric }: Ensemble, { pod }: Member): void {
   const args = [String(PORTS.client), pod.address, '--pause-ms=200'];
-  startInFabric(fabric, 'lab/harness/writer.ts', args, () => {});
+  startInFabric(fabric, 'extended/lab/harness/writer.ts', args, () => {});
 }
 
 /** Resolves to the time until a dry run of the member's stop has the expected result. */

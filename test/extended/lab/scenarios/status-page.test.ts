@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Page } from 'playwright-core';
+import { eventually } from '../../../support/eventually.ts';
 import {
   launchInNamespace,
   openPage,
   skip as skipWithoutChromium,
 } from '../../browser/chromium.ts';
-import { eventually } from '../../support/eventually.ts';
 import { AGENT_PORT } from '../harness/agent.ts';
 import { createEnsemble, startTogether } from '../harness/ensemble.ts';
 import type { Member } from '../harness/members.ts';

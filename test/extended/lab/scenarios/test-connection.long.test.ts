@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { eventually } from '../../support/eventually.ts';
+import { eventually } from '../../../support/eventually.ts';
 import { createEnsemble, type Ensemble, startTogether } from '../harness/ensemble.ts';
 import { startInFabric } from '../harness/fabric-program.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
@@ -52,7 +52,7 @@ for (const [label, configure] of Object.entries(SERVERS)) {
       const results: string[] = [];
       const client = startInFabric(
         ensemble.fabric,
-        'lab/harness/port-test-client.ts',
+        'extended/lab/harness/port-test-client.ts',
         [String(PORTS.election), ...groupByRole(ensemble).followers.map(({ pod }) => pod.address)],
         (line) => results.push(...line.split(' ')),
       );

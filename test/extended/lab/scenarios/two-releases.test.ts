@@ -40,8 +40,11 @@ describe('a probe whose peers run an older and a newer release', { skip }, () =>
       const ports = [String(BEHIND_PORT), String(AGENT_PORT)];
       await new Promise<void>((resolve) => {
         standIns.push(
-          startInFabric(pod, 'lab/harness/other-release.ts', [release, ...ports, ...others], () =>
-            resolve(),
+          startInFabric(
+            pod,
+            'extended/lab/harness/other-release.ts',
+            [release, ...ports, ...others],
+            () => resolve(),
           ),
         );
       });

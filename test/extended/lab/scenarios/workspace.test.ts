@@ -6,7 +6,7 @@ import { createInterface } from 'node:readline';
 import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { run, waitForExit } from '../../support/programs.ts';
+import { run, waitForExit } from '../../../support/programs.ts';
 import { runDownload } from '../harness/isolation.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
 import { getWorkspace } from '../harness/workspace.ts';

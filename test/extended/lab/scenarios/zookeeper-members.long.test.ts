@@ -1,7 +1,7 @@
 // Runs the command that `diagnose` prints for a voter whose pod a scale-down has removed.
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { createVoterRemoval } from '../../../src/cli/profiles/zookeeper-members.ts';
+import { createVoterRemoval } from '../../../../src/systems/zookeeper/voters.ts';
 import { RECONFIGURABLE } from '../accuracy/zookeeper/membership.ts';
 import { createEnsemble } from '../harness/ensemble.ts';
 import { getMember } from '../harness/members.ts';

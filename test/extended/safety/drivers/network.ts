@@ -6,7 +6,7 @@ import http from 'node:http';
 import { syncBuiltinESMExports } from 'node:module';
 import net from 'node:net';
 import { Duplex } from 'node:stream';
-import { RequestError } from '../../../src/collectors/server/connection.ts';
+import { RequestError } from '../../../../src/systems/shared/status/connection.ts';
 import type { SidecarEndpoint } from '../product.ts';
 import type { ServerReplies } from '../render/server-replies.ts';
 import { encodeResponse, encodeSidecarResponse } from '../render/wire.ts';

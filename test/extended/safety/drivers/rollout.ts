@@ -1,11 +1,11 @@
 /** Runs the real `rollout` command against a simulated cluster. */
 
-import { type Kubectl, parseKubectlError } from '../../../src/cli/kubernetes/kubectl.ts';
-import { createRolloutClusterClient } from '../../../src/cli/rollout/cluster.ts';
-import { RolloutStoppedError } from '../../../src/cli/rollout/engine.ts';
-import { executeRollout } from '../../../src/cli/rollout/execute.ts';
-import { readRolloutArguments } from '../../../src/commands/rollout/arguments.ts';
-import { UsageError } from '../../../src/config/usage-error.ts';
+import { type Kubectl, parseKubectlError } from '../../../../src/cli/kubectl/kubectl.ts';
+import { readRolloutArguments } from '../../../../src/cli/rollout/arguments.ts';
+import { createRolloutClusterClient } from '../../../../src/cli/rollout/cluster.ts';
+import { RolloutStoppedError } from '../../../../src/cli/rollout/engine.ts';
+import { executeRollout } from '../../../../src/cli/rollout/execute.ts';
+import { UsageError } from '../../../../src/common/input/usage-error.ts';
 import {
   EPOCH_MS,
   KUBELET_TIMEOUT,

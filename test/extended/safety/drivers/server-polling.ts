@@ -1,13 +1,14 @@
 /** Runs the real server poller and status adapters of one sidecar against its simulated server. */
-import { createServerPoller } from '../../../src/agent/server-poller.ts';
-import { SERVER_REQUEST_LIMITS } from '../../../src/collectors/bounded.ts';
+
+import { loadStatusAdapter, queryServerOnce } from '../../../../src/agent/evidence/server/query.ts';
+import { createServerPoller } from '../../../../src/agent/loop/server-poller.ts';
+import { SERVER_REQUEST_LIMITS } from '../../../../src/common/io/bounded.ts';
+import type { QueryResults } from '../../../../src/common/model/evidence.ts';
+import type { Profile } from '../../../../src/common/model/profile.ts';
 import type {
   ServerResponse,
   ServerStatusAdapter,
-} from '../../../src/collectors/server/adapter.ts';
-import { loadStatusAdapter, queryServerOnce } from '../../../src/collectors/server/query.ts';
-import type { QueryResults } from '../../../src/model/evidence.ts';
-import type { Profile } from '../../../src/model/profile.ts';
+} from '../../../../src/systems/shared/status/adapter.ts';
 import type { SidecarEnvironment } from '../product.ts';
 import { createCache } from './cache.ts';
 import { listenInMemory } from './network.ts';

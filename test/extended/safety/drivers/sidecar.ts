@@ -1,34 +1,37 @@
 /** Assembles the real evaluator, pollers and stop coordinator as `serve` does, without its I/O. */
 
-import { listObservers, listOtherMembers } from '../../../src/agent/current-members.ts';
-import { pollPeers } from '../../../src/agent/peer-poller.ts';
-import { createElectionPortCheck } from '../../../src/agent/stop/election-check.ts';
-import { createPreStopCoordinator } from '../../../src/agent/stop/stop-requests.ts';
-import { parsePeerReportResponse } from '../../../src/collectors/peer-report.ts';
-import type { PeerTarget } from '../../../src/collectors/peers.ts';
-import { parseMembersFile } from '../../../src/collectors/zookeeper/parse-members-file.ts';
-import { getBuiltInProfile } from '../../../src/config/values.ts';
-import { serializePeerView } from '../../../src/http/peer-view.ts';
-import { formatStopAnswer } from '../../../src/http/stop-allowed.ts';
-import { MESH_DETECTION_PORTS, MESH_REDIRECT_PORTS } from '../../../src/links/mesh.ts';
+import {
+  MESH_DETECTION_PORTS,
+  MESH_REDIRECT_PORTS,
+} from '../../../../src/agent/connections/mesh.ts';
+import { parsePeerReportResponse } from '../../../../src/agent/evidence/peers/peer-report.ts';
+import type { PeerTarget } from '../../../../src/agent/evidence/peers/peers.ts';
+import { serializePeerView } from '../../../../src/agent/http/peer-view.ts';
+import { listObservers, listOtherMembers } from '../../../../src/agent/loop/current-members.ts';
+import { createElectionPortCheck } from '../../../../src/agent/loop/peers/election-check.ts';
+import { pollPeers } from '../../../../src/agent/loop/peers/peer-poller.ts';
+import { rememberLeaderMembers } from '../../../../src/agent/quorum/members/leader-members.ts';
+import { STATE_BEFORE_FIRST_SCAN } from '../../../../src/agent/quorum/state.ts';
+import { assessMemberHealth } from '../../../../src/agent/report/assess.ts';
+import { createProcNetTcpParser } from '../../../../src/agent/sockets/proc.ts';
+import { groupPortsByPurpose } from '../../../../src/agent/sockets/table.ts';
+import { getBuiltInProfile } from '../../../../src/common/input/values.ts';
 import {
   NO_QUERY_RESULTS,
   type PeerResponse,
   type QueryResults,
-} from '../../../src/model/evidence.ts';
-import type { DnsAnswer, DnsAnswers } from '../../../src/model/names.ts';
-import { listClientPorts, type Profile } from '../../../src/model/profile.ts';
-import type { Report, ShutdownRequestStatus } from '../../../src/model/report.ts';
-import type { Ensemble } from '../../../src/model/settings.ts';
-import type { Socket, SocketTable } from '../../../src/model/socket.ts';
-import type { StopAnswer as ProductAnswer } from '../../../src/model/stop-checks.ts';
-import { rememberLeaderMembers } from '../../../src/quorum/members/leader-members.ts';
-import { STATE_BEFORE_FIRST_SCAN } from '../../../src/quorum/state.ts';
-import { assessMemberHealth } from '../../../src/report/assess.ts';
-import { createProcNetTcpParser } from '../../../src/sockets/proc.ts';
-import { groupPortsByPurpose } from '../../../src/sockets/table.ts';
-import { observe } from '../../quorum/observation.ts';
-import { AGENT } from '../../quorum/scans.ts';
+} from '../../../../src/common/model/evidence.ts';
+import type { DnsAnswer, DnsAnswers } from '../../../../src/common/model/names.ts';
+import { listClientPorts, type Profile } from '../../../../src/common/model/profile.ts';
+import type { Report, ShutdownRequestStatus } from '../../../../src/common/model/report.ts';
+import type { Ensemble } from '../../../../src/common/model/settings.ts';
+import type { Socket, SocketTable } from '../../../../src/common/model/socket.ts';
+import type { StopAnswer as ProductAnswer } from '../../../../src/common/model/stop-checks.ts';
+import { formatStopAnswer } from '../../../../src/hold/stop-allowed.ts';
+import { createPreStopCoordinator } from '../../../../src/hold/stop-requests.ts';
+import { parseMembersFile } from '../../../../src/systems/zookeeper/members/parse-members-file.ts';
+import { observe } from '../../../agent/quorum/observation.ts';
+import { AGENT } from '../../../agent/quorum/scans.ts';
 import {
   EPOCH_MS,
   type PeerReply,

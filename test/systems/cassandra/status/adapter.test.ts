@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { createCassandraAdapter } from '../../../src/collectors/cassandra/adapter.ts';
-import { parseResponse } from '../../../src/collectors/cassandra/protocol.ts';
-import { RequestError } from '../../../src/collectors/server/connection.ts';
-import { createCertificateAuthority } from '../../support/certificates.ts';
-import { skipWithout } from '../../support/tools.ts';
-import { queryStatus } from '../server/fake-servers.ts';
+import { createCassandraAdapter } from '../../../../src/systems/cassandra/status/adapter.ts';
+import { parseResponse } from '../../../../src/systems/cassandra/status/protocol.ts';
+import { RequestError } from '../../../../src/systems/shared/status/connection.ts';
+import { queryStatus } from '../../../agent/evidence/server/fake-servers.ts';
+import { createCertificateAuthority } from '../../../support/certificates.ts';
+import { skipWithout } from '../../../support/tools.ts';
 import {
   createGossipRow,
   encodeChallenge,

@@ -1,7 +1,7 @@
 /** A server that speaks enough of Cassandra's native protocol for the status request. */
 import type { TestContext } from 'node:test';
 import { createSecureContext, TLSSocket } from 'node:tls';
-import { serveTcp } from '../server/fake-servers.ts';
+import { serveTcp } from '../../../agent/evidence/server/fake-servers.ts';
 
 function encodeInts(...values: readonly number[]): Buffer {
   const bytes = Buffer.alloc(4 * values.length);

@@ -6,7 +6,7 @@ import {
   type GossipEntry,
   type GossipHistory,
   recordGossipReading,
-} from '../../../src/collectors/cassandra/gossip.ts';
+} from '../../../../src/systems/cassandra/status/gossip.ts';
 
 type Node = (second: number) => Partial<GossipEntry>;
 const BEATING: Node = (second) => ({ heartbeat: second });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { deriveRedundancy } from '../../../src/collectors/cassandra/keyspaces.ts';
+import { deriveRedundancy } from '../../../../src/systems/cassandra/status/keyspaces.ts';
 
 for (const [replication, expected] of [
   [

@@ -5,7 +5,7 @@ import type { Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { createServer } from 'node:tls';
 import * as z from 'zod';
-import { createKafkaAdapter } from '../../../src/collectors/kafka/adapter.ts';
+import { createKafkaAdapter } from '../../../../src/systems/kafka-kraft/status/adapter.ts';
 import {
   API_KEYS,
   API_VERSIONS_REQUEST,
@@ -15,22 +15,22 @@ import {
   type KafkaRequest,
   parseResponse,
   type QuorumDescription,
-} from '../../../src/collectors/kafka/protocol.ts';
+} from '../../../../src/systems/kafka-kraft/status/protocol.ts';
 import {
   deriveControllerStatus,
   deriveStatusFromFeatures,
-} from '../../../src/collectors/kafka/status.ts';
-import { RequestError } from '../../../src/collectors/server/connection.ts';
-import { createCertificateAuthority } from '../../support/certificates.ts';
-import { randomNumbers } from '../../support/random.ts';
-import { skipWithout } from '../../support/tools.ts';
-import { queryStatus, serveTcp } from '../server/fake-servers.ts';
+} from '../../../../src/systems/kafka-kraft/status/status.ts';
+import { RequestError } from '../../../../src/systems/shared/status/connection.ts';
+import { queryStatus, serveTcp } from '../../../agent/evidence/server/fake-servers.ts';
+import { createCertificateAuthority } from '../../../support/certificates.ts';
+import { randomNumbers } from '../../../support/random.ts';
+import { skipWithout } from '../../../support/tools.ts';
 
 const RECORDED = z
   .record(z.string(), z.object({ DescribeCluster: z.string(), DescribeQuorum: z.string() }))
   .parse(
     JSON.parse(
-      readFileSync(new URL('../../fixtures/server-status/kafka.json', import.meta.url), 'utf8'),
+      readFileSync(new URL('../../../fixtures/server-status/kafka.json', import.meta.url), 'utf8'),
     ),
   );
 
@@ -115,7 +115,7 @@ const OBSERVING = z
   .parse(
     JSON.parse(
       readFileSync(
-        new URL('../../fixtures/server-status/kafka-observers.json', import.meta.url),
+        new URL('../../../fixtures/server-status/kafka-observers.json', import.meta.url),
         'utf8',
       ),
     ),
@@ -174,7 +174,7 @@ const FEATURES = z
   .parse(
     JSON.parse(
       readFileSync(
-        new URL('../../fixtures/server-status/kafka-features.json', import.meta.url),
+        new URL('../../../fixtures/server-status/kafka-features.json', import.meta.url),
         'utf8',
       ),
     ),

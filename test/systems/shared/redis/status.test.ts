@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { parseReplies } from '../../../src/collectors/redis/resp.ts';
-import { queryStatus, serveRedis } from './fake-servers.ts';
+import { parseReplies } from '../../../../src/systems/shared/redis/status/resp.ts';
+import { queryStatus, serveRedis } from '../../../agent/evidence/server/fake-servers.ts';
 
 test('replies are parsed only when they are complete', () => {
   const bytes = Buffer.from('*2\r\n$4\r\né\r\n\r\n$-1\r\n-NOAUTH secret\r\n:1\r\n');

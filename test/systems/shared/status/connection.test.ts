@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { test } from 'node:test';
-import { extractHost } from '../../../src/collectors/server/hosts.ts';
-import { buildLocalServerTarget } from '../../../src/collectors/server/query.ts';
-import { cassandra } from '../../../src/profiles/cassandra.ts';
-import { consul } from '../../../src/profiles/consul.ts';
-import { overridePorts } from '../../../src/profiles/index.ts';
-import { zookeeper } from '../../../src/profiles/zookeeper.ts';
-import { flood } from '../hostile-server.ts';
-import { queryStatus, serveTcp } from './fake-servers.ts';
+import { buildLocalServerTarget } from '../../../../src/agent/evidence/server/query.ts';
+import { cassandra } from '../../../../src/systems/cassandra/profile.ts';
+import { consul } from '../../../../src/systems/consul/profile.ts';
+import { overridePorts } from '../../../../src/systems/index.ts';
+import { extractHost } from '../../../../src/systems/shared/status/hosts.ts';
+import { zookeeper } from '../../../../src/systems/zookeeper/profile.ts';
+import { flood } from '../../../agent/evidence/hostile-server.ts';
+import { queryStatus, serveTcp } from '../../../agent/evidence/server/fake-servers.ts';
 
 /** The connection must be open before this timeout expires, also on a busy machine. */
 const SILENCE_MS = 500;

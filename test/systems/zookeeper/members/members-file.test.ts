@@ -11,14 +11,14 @@ import {
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import type { Ensemble } from '../../../../src/common/model/settings.ts';
 import {
   readMembersFile,
   waitUntilFileStopsChanging,
   watchMembersFile,
-} from '../../../src/collectors/zookeeper/members-file.ts';
-import type { Ensemble } from '../../../src/model/settings.ts';
-import { zookeeper } from '../../../src/profiles/zookeeper.ts';
-import { makeFifo } from '../../support/pipe.ts';
+} from '../../../../src/systems/zookeeper/members/members-file.ts';
+import { zookeeper } from '../../../../src/systems/zookeeper/profile.ts';
+import { makeFifo } from '../../../support/pipe.ts';
 
 const TWO = 'server.1=zk-0:2888:3888\nserver.2=zk-1:2888:3888\n';
 const THREE = `${TWO}server.3=zk-2:2888:3888\n`;

@@ -3,13 +3,13 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
+import { hasWeightedQuorum } from '../../../../src/common/model/vote-weights.ts';
+import { etcd } from '../../../../src/systems/etcd/profile.ts';
 import {
   parseMembersFile,
   resolveConfigFilePorts,
-} from '../../../src/collectors/zookeeper/parse-members-file.ts';
-import { hasWeightedQuorum } from '../../../src/model/vote-weights.ts';
-import { etcd } from '../../../src/profiles/etcd.ts';
-import { zookeeper } from '../../../src/profiles/zookeeper.ts';
+} from '../../../../src/systems/zookeeper/members/parse-members-file.ts';
+import { zookeeper } from '../../../../src/systems/zookeeper/profile.ts';
 
 const ZOO_CFG = `
 # The number of milliseconds of each tick
@@ -273,7 +273,7 @@ test('groups and weights are keyed by voter name', () => {
 test('the weighted quorums match those of ZooKeeper 3.8', () => {
   const cases: readonly { text: string; quorums: number[] }[] = JSON.parse(
     readFileSync(
-      join(import.meta.dirname, '../../fixtures/zookeeper/hierarchical-quorums.json'),
+      join(import.meta.dirname, '../../../fixtures/zookeeper/hierarchical-quorums.json'),
       'utf8',
     ),
   );

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { readProperties } from '../../../src/collectors/zookeeper/properties.ts';
+import { readProperties } from '../../../../src/systems/zookeeper/members/properties.ts';
 
 /** Each text with the entries that `java.util.Properties` loads from it. */
 const CASES: readonly (readonly [text: string, settings: Record<string, string>])[] = [

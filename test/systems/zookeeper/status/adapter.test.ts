@@ -2,15 +2,15 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
-import { createZooKeeperAdapter } from '../../../src/collectors/zookeeper/adapter.ts';
+import { createZooKeeperAdapter } from '../../../../src/systems/zookeeper/status/adapter.ts';
 import {
   openSession,
   parseMembershipZnode,
-} from '../../../src/collectors/zookeeper/config-node.ts';
-import { queryStatus, serveTcp } from '../server/fake-servers.ts';
+} from '../../../../src/systems/zookeeper/status/config-node.ts';
+import { queryStatus, serveTcp } from '../../../agent/evidence/server/fake-servers.ts';
 import { OP_CLOSE_SESSION } from './fake-zookeeper.ts';
 
-const LEADER = readFileSync(new URL('../../fixtures/srvr/leader.txt', import.meta.url), 'utf8');
+const LEADER = readFileSync(new URL('../../../fixtures/srvr/leader.txt', import.meta.url), 'utf8');
 const SERVERS = 'server.1=0.0.0.0:2888:3888:participant\nserver.2=zk-1:2888:3888:observer\n';
 
 function prefixLength(bytes: Buffer): Buffer {

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { findAdminServer } from '../../../src/collectors/server/hosts.ts';
-import { createZooKeeperAdapter } from '../../../src/collectors/zookeeper/adapter.ts';
-import { createAdminClient } from '../../../src/collectors/zookeeper/admin-server.ts';
-import { etcd } from '../../../src/profiles/etcd.ts';
-import { zookeeper } from '../../../src/profiles/zookeeper.ts';
-import { serveHttp, serveTcp } from '../server/fake-servers.ts';
+import { etcd } from '../../../../src/systems/etcd/profile.ts';
+import { findAdminServer } from '../../../../src/systems/shared/status/hosts.ts';
+import { zookeeper } from '../../../../src/systems/zookeeper/profile.ts';
+import { createZooKeeperAdapter } from '../../../../src/systems/zookeeper/status/adapter.ts';
+import { createAdminClient } from '../../../../src/systems/zookeeper/status/admin-server.ts';
+import { serveHttp, serveTcp } from '../../../agent/evidence/server/fake-servers.ts';
 import { startFakeZooKeeper, type ZooKeeperSettings } from './fake-zookeeper.ts';
 
 const HOST = '127.0.0.1';

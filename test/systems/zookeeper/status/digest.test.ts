@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { queryServerOnce } from '../../../src/collectors/server/query.ts';
-import { createZooKeeperAdapter } from '../../../src/collectors/zookeeper/adapter.ts';
+import { queryServerOnce } from '../../../../src/agent/evidence/server/query.ts';
+import { recordDataReading } from '../../../../src/common/model/data-readings.ts';
+import { readDataReading } from '../../../../src/common/model/server-status.ts';
+import { zookeeper } from '../../../../src/systems/zookeeper/profile.ts';
+import { createZooKeeperAdapter } from '../../../../src/systems/zookeeper/status/adapter.ts';
 import {
   parseDigestSetting,
   parseMismatchCount,
-} from '../../../src/collectors/zookeeper/digest-commands.ts';
-import { convertSrvrToStatus } from '../../../src/collectors/zookeeper/srvr.ts';
-import { recordDataReading } from '../../../src/model/data-readings.ts';
-import { readDataReading } from '../../../src/model/server-status.ts';
-import { zookeeper } from '../../../src/profiles/zookeeper.ts';
-import { SERVING } from '../../quorum/asked-evidence.ts';
+} from '../../../../src/systems/zookeeper/status/digest-commands.ts';
+import { convertSrvrToStatus } from '../../../../src/systems/zookeeper/status/srvr.ts';
+import { SERVING } from '../../../agent/quorum/asked-evidence.ts';
 import { startFakeZooKeeper, type ZooKeeperSettings } from './fake-zookeeper.ts';
 
 const OLD_MNTR = 'zk_version\t3.5.10-78ef\nzk_avg_latency\t0\nzk_server_state\tfollower\n';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Socket } from 'node:net';
 import type { TestContext } from 'node:test';
-import { serveHttp, serveTcp } from '../server/fake-servers.ts';
+import { serveHttp, serveTcp } from '../../../agent/evidence/server/fake-servers.ts';
 
 const OP_MULTI = 14;
 export const OP_CLOSE_SESSION = -11;

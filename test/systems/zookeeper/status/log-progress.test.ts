@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { queryServerOnce } from '../../../src/collectors/server/query.ts';
-import { createZooKeeperAdapter } from '../../../src/collectors/zookeeper/adapter.ts';
+import { queryServerOnce } from '../../../../src/agent/evidence/server/query.ts';
+import { zookeeper } from '../../../../src/systems/zookeeper/profile.ts';
+import { createZooKeeperAdapter } from '../../../../src/systems/zookeeper/status/adapter.ts';
 import {
   type LogProgress,
   recordLogCounters,
-} from '../../../src/collectors/zookeeper/log-progress.ts';
-import { zookeeper } from '../../../src/profiles/zookeeper.ts';
+} from '../../../../src/systems/zookeeper/status/log-progress.ts';
 import { startFakeZooKeeper } from './fake-zookeeper.ts';
 
 /** Each reading has the queued and the flushed requests, and follows the previous one after 2 s. */

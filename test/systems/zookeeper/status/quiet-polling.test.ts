@@ -1,8 +1,11 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { createZooKeeperAdapter } from '../../../src/collectors/zookeeper/adapter.ts';
-import { recordServerStatus, type TrackedServerStatus } from '../../../src/model/server-status.ts';
-import { eventually } from '../../support/eventually.ts';
+import {
+  recordServerStatus,
+  type TrackedServerStatus,
+} from '../../../../src/common/model/server-status.ts';
+import { createZooKeeperAdapter } from '../../../../src/systems/zookeeper/status/adapter.ts';
+import { eventually } from '../../../support/eventually.ts';
 import { startFakeZooKeeper, type ZooKeeperSettings } from './fake-zookeeper.ts';
 
 /** A session keeps the timeout with which it was opened. This is the sidecar's real one. */

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { parseSrvr } from '../../../src/collectors/zookeeper/srvr.ts';
+import { parseSrvr } from '../../../../src/systems/zookeeper/status/srvr.ts';
 
 const readFixture = (name: string): string =>
-  readFileSync(new URL(`../../fixtures/srvr/${name}.txt`, import.meta.url), 'utf8');
+  readFileSync(new URL(`../../../fixtures/srvr/${name}.txt`, import.meta.url), 'utf8');
 
 test("every field of a real follower's response is parsed", () => {
   assert.deepEqual(parseSrvr(readFixture('follower')), {

@@ -2,17 +2,17 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
-import { querySrvr } from '../../../src/collectors/zookeeper/srvr.ts';
-import type { SrvrResponse } from '../../../src/model/evidence.ts';
+import type { SrvrResponse } from '../../../../src/common/model/evidence.ts';
+import { querySrvr } from '../../../../src/systems/zookeeper/status/srvr.ts';
 import {
   drip,
   flood,
   type HostileServer,
   startHostileServer,
   waitUntilClosed,
-} from '../hostile-server.ts';
+} from '../../../agent/evidence/hostile-server.ts';
 
-const leader = readFileSync(new URL('../../fixtures/srvr/leader.txt', import.meta.url), 'utf8');
+const leader = readFileSync(new URL('../../../fixtures/srvr/leader.txt', import.meta.url), 'utf8');
 
 async function serve(t: TestContext, behave: (socket: Socket) => void): Promise<HostileServer> {
   const server = await startHostileServer(behave);

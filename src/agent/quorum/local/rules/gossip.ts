@@ -1,4 +1,4 @@
-import type { Link } from '../../../model/link.ts';
+import type { Link } from '../../../../common/model/link.ts';
 import { getConditionAge, hasConditionLasted, isOneShotScan } from '../../conditions.ts';
 import {
   getSocketsFirstSeenMs,

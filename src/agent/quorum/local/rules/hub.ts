@@ -1,11 +1,11 @@
-import type { QuorumRule } from '../../../model/profile.ts';
-import type { QuorumVerifier } from '../../../model/settings.ts';
+import type { QuorumRule } from '../../../../common/model/profile.ts';
+import type { QuorumVerifier } from '../../../../common/model/settings.ts';
 import {
   countSpareWeightedVoters,
   hasWeightedQuorum,
   listWeightedVoters,
   type VoteWeights,
-} from '../../../model/vote-weights.ts';
+} from '../../../../common/model/vote-weights.ts';
 import {
   isConnectionSeenInTwoScans,
   isPeerConnectionUsable,

@@ -1,5 +1,5 @@
-import type { Link } from '../../../model/link.ts';
-import type { QuorumRule } from '../../../model/profile.ts';
+import type { Link } from '../../../../common/model/link.ts';
+import type { QuorumRule } from '../../../../common/model/profile.ts';
 import { countConnectedPeers, type QuorumRuleInput } from '../../connections/peer-table.ts';
 import {
   countObservers,

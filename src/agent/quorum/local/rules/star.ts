@@ -1,6 +1,10 @@
-import { type ConnectionDirection, isLinkEstablished, type Link } from '../../../model/link.ts';
-import type { QuorumRule } from '../../../model/profile.ts';
-import { groupBy } from '../../../util/pure/collections.ts';
+import {
+  type ConnectionDirection,
+  isLinkEstablished,
+  type Link,
+} from '../../../../common/model/link.ts';
+import type { QuorumRule } from '../../../../common/model/profile.ts';
+import { groupBy } from '../../../../common/util/pure/collections.ts';
 import { isOneShotScan } from '../../conditions.ts';
 import {
   getSocketAge,

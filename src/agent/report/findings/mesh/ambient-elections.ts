@@ -1,7 +1,7 @@
 /** Names the race between a new leader and its followers in Istio's ambient mode. */
-import type { Evaluation } from '../../quorum/evaluation.ts';
-import type { CauseAndRemedy, FindingWithoutSeverity } from './finding.ts';
-import { appearsIsolated, hasQuorumTls } from './peer-facts.ts';
+import type { Evaluation } from '../../../quorum/evaluation.ts';
+import type { CauseAndRemedy, FindingWithoutSeverity } from '../finding.ts';
+import { appearsIsolated, hasQuorumTls } from '../peer-facts.ts';
 
 const ALREADY_ENABLED =
   "If it is enabled already, set --members-file to the server's configuration. The finding then clears after the server's next start.";

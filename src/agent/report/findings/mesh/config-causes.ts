@@ -1,18 +1,14 @@
 /** The descriptions, causes and remedies of the misconfigurations that mesh-config.ts detects. */
 
-import type { EnvoyPortConfig, IstioResourceName } from '../../model/evidence.ts';
-import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
-import type { Evaluation } from '../../quorum/evaluation.ts';
-import { formatNameList } from '../../util/pure/lists.ts';
-import { formatSentence } from '../format.ts';
-import type { CauseAndRemedy } from './finding.ts';
+import type { EnvoyPortConfig, IstioResourceName } from '../../../../common/model/evidence.ts';
+import { formatFindingRemedy } from '../../../../common/problems/finding-remedies.ts';
+import { formatNameList } from '../../../../common/util/pure/lists.ts';
+import type { Evaluation } from '../../../quorum/evaluation.ts';
+import { formatSentence } from '../../format.ts';
+import type { CauseAndRemedy } from '../finding.ts';
 import { explainProxyForwardingToLoopback, getEnvoyStatus } from './loopback-delivery.ts';
-import { explainPolicyDenial, formatPorts } from './mesh-policy.ts';
-import {
-  adviseAddingMeshProxy,
-  adviseExcludingPorts,
-  adviseFasterElections,
-} from './mesh-remedies.ts';
+import { explainPolicyDenial, formatPorts } from './policy.ts';
+import { adviseAddingMeshProxy, adviseExcludingPorts, adviseFasterElections } from './remedies.ts';
 
 /** What a finding says about one misconfiguration. */
 export interface MisconfigurationText {

@@ -1,16 +1,10 @@
-import type { EnvoyPortConfig } from '../../model/evidence.ts';
-import { listPeerPorts } from '../../model/profile.ts';
-import type { FindingCode } from '../../problems/findings.ts';
-import type { Evaluation } from '../../quorum/evaluation.ts';
-import { memoizeByObject } from '../../util/pure/collections.ts';
-import type { FindingWithoutSeverity } from './finding.ts';
-import {
-  buildLoopbackOutageFinding,
-  getEnvoyStatus,
-  isForwardedToClosedPort,
-  isOpenedOnlyByLeader,
-  PROXY_CONFIGURATION_EVIDENCE,
-} from './loopback-delivery.ts';
+import type { EnvoyPortConfig } from '../../../../common/model/evidence.ts';
+import { listPeerPorts } from '../../../../common/model/profile.ts';
+import type { FindingCode } from '../../../../common/problems/findings.ts';
+import { memoizeByObject } from '../../../../common/util/pure/collections.ts';
+import type { Evaluation } from '../../../quorum/evaluation.ts';
+import type { FindingWithoutSeverity } from '../finding.ts';
+import { hasQuorumTls } from '../peer-facts.ts';
 import {
   CUSTOM_TLS,
   explainHttpPorts,
@@ -24,14 +18,15 @@ import {
   POLICY_DENIAL,
   PORT_IN_NO_SERVICE,
   UNEXPECTED_TLS,
-} from './mesh-config-causes.ts';
+} from './config-causes.ts';
 import {
-  formatPorts,
-  isDenialCertain,
-  isExcludedMeshWide,
-  isInLastingOutage,
-} from './mesh-policy.ts';
-import { hasQuorumTls } from './peer-facts.ts';
+  buildLoopbackOutageFinding,
+  getEnvoyStatus,
+  isForwardedToClosedPort,
+  isOpenedOnlyByLeader,
+  PROXY_CONFIGURATION_EVIDENCE,
+} from './loopback-delivery.ts';
+import { formatPorts, isDenialCertain, isExcludedMeshWide, isInLastingOutage } from './policy.ts';
 
 /**
  * A mesh setting that breaks new peer connections and is visible in the local proxy's

@@ -3,24 +3,29 @@ import type {
   EnvoyResponse,
   IstioResourceName,
   LoopbackForwardingCause,
-} from '../../model/evidence.ts';
-import type { Listener } from '../../model/link.ts';
-import { listPeerPorts } from '../../model/profile.ts';
-import type { KernelTcpCounters } from '../../model/report.ts';
-import { isLoopback, isWildcard, type Socket } from '../../model/socket.ts';
-import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
+} from '../../../../common/model/evidence.ts';
+import type { Listener } from '../../../../common/model/link.ts';
+import { listPeerPorts } from '../../../../common/model/profile.ts';
+import type { KernelTcpCounters } from '../../../../common/model/report.ts';
+import { isLoopback, isWildcard, type Socket } from '../../../../common/model/socket.ts';
+import { formatFindingRemedy } from '../../../../common/problems/finding-remedies.ts';
+import { formatNameList } from '../../../../common/util/pure/lists.ts';
 import {
   getConditionAge,
   hasConditionLasted,
   isOneShotScan,
   type TrackedConditionKey,
-} from '../../quorum/conditions.ts';
-import type { Evaluation } from '../../quorum/evaluation.ts';
-import { formatNameList } from '../../util/pure/lists.ts';
-import { formatEndpoint, formatSentence, formatSocketEvidence, formatSockets } from '../format.ts';
-import type { CauseAndRemedy, FindingWithoutSeverity } from './finding.ts';
-import { isServerStartingUp } from './grace-period.ts';
-import { adviseExcludingPorts } from './mesh-remedies.ts';
+} from '../../../quorum/conditions.ts';
+import type { Evaluation } from '../../../quorum/evaluation.ts';
+import {
+  formatEndpoint,
+  formatSentence,
+  formatSocketEvidence,
+  formatSockets,
+} from '../../format.ts';
+import type { CauseAndRemedy, FindingWithoutSeverity } from '../finding.ts';
+import { isServerStartingUp } from '../grace-period.ts';
+import { adviseExcludingPorts } from './remedies.ts';
 
 /**
  * The minimum number and share of the pod's TCP connection attempts that must have failed before

@@ -1,26 +1,26 @@
-import type { MeshKind } from '../../model/link.ts';
-import { listPeerPorts } from '../../model/profile.ts';
-import { isLoopback } from '../../model/socket.ts';
-import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
-import type { TrackedConditionKey } from '../../quorum/conditions.ts';
-import { isConnectionSeenInTwoScans } from '../../quorum/connections/peer-connections.ts';
-import type { Evaluation } from '../../quorum/evaluation.ts';
-import { formatNameList, truncateList } from '../../util/pure/lists.ts';
+import type { MeshKind } from '../../../../common/model/link.ts';
+import { listPeerPorts } from '../../../../common/model/profile.ts';
+import { isLoopback } from '../../../../common/model/socket.ts';
+import { formatFindingRemedy } from '../../../../common/problems/finding-remedies.ts';
+import { formatNameList, truncateList } from '../../../../common/util/pure/lists.ts';
+import type { TrackedConditionKey } from '../../../quorum/conditions.ts';
+import { isConnectionSeenInTwoScans } from '../../../quorum/connections/peer-connections.ts';
+import type { Evaluation } from '../../../quorum/evaluation.ts';
 import {
   formatPeer,
   formatPeerConnectionEvidence,
   formatSentence,
   formatSocketEvidence,
   formatSockets,
-} from '../format.ts';
-import { hasSymptomLasted } from './durations.ts';
-import type { FindingWithoutSeverity, ProblemDetector } from './finding.ts';
-import { hasOutageLasted } from './grace-period.ts';
+} from '../../format.ts';
+import { hasSymptomLasted } from '../durations.ts';
+import type { FindingWithoutSeverity, ProblemDetector } from '../finding.ts';
+import { hasOutageLasted } from '../grace-period.ts';
+import { doPeersBypassMesh } from '../peer-facts.ts';
+import { detectMeshMisconfigurations } from './config.ts';
 import { detectProxyForwardingToLoopback, getEnvoyStatus } from './loopback-delivery.ts';
-import { detectMeshMisconfigurations } from './mesh-config.ts';
-import { detectPossiblePolicyDenial } from './mesh-policy.ts';
-import { adviseAddingMeshProxy, adviseExcludingPorts } from './mesh-remedies.ts';
-import { doPeersBypassMesh } from './peer-facts.ts';
+import { detectPossiblePolicyDenial } from './policy.ts';
+import { adviseAddingMeshProxy, adviseExcludingPorts } from './remedies.ts';
 
 /** Detects faults that a service mesh causes. */
 export const MESH_DETECTORS: readonly ProblemDetector[] = [

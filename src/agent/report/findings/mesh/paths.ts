@@ -1,16 +1,19 @@
 /** Reports what the test connections and the proxy's configuration show about new connections. */
 
-import { createNameShortener } from '../../model/member-names.ts';
-import type { Report } from '../../model/report.ts';
-import { blocksStop, toCheckResult } from '../../model/stop-checks.ts';
-import { getTestedPort } from '../../model/test-connection.ts';
-import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
-import type { Evaluation } from '../../quorum/evaluation.ts';
-import { checkProxyConfiguration, formatMeshResources } from '../../quorum/stop/mesh-check.ts';
-import { formatNameList } from '../../util/pure/lists.ts';
-import { assignSeverity, type FindingWithoutSeverity } from './finding.ts';
+import { createNameShortener } from '../../../../common/model/member-names.ts';
+import type { Report } from '../../../../common/model/report.ts';
+import { blocksStop, toCheckResult } from '../../../../common/model/stop-checks.ts';
+import { getTestedPort } from '../../../../common/model/test-connection.ts';
+import { formatFindingRemedy } from '../../../../common/problems/finding-remedies.ts';
+import { formatNameList } from '../../../../common/util/pure/lists.ts';
+import {
+  checkProxyConfiguration,
+  formatMeshResources,
+} from '../../../../hold/checks/mesh-check.ts';
+import type { Evaluation } from '../../../quorum/evaluation.ts';
+import { assignSeverity, type FindingWithoutSeverity } from '../finding.ts';
+import { detectMeshMisconfigurations } from './config.ts';
 import { getEnvoyStatus, PROXY_CONFIGURATION_EVIDENCE } from './loopback-delivery.ts';
-import { detectMeshMisconfigurations } from './mesh-config.ts';
 
 export function describeMeshPaths(evaluation: Evaluation): Report['quorum']['meshPaths'] {
   const { envoy, meshTest, leaderPortTest } = evaluation.observation.asked;

@@ -1,11 +1,11 @@
-import type { PolicyDenial } from '../../model/evidence.ts';
-import { listPeerPorts } from '../../model/profile.ts';
-import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
-import type { Evaluation } from '../../quorum/evaluation.ts';
-import { groupBy } from '../../util/pure/collections.ts';
-import { formatNameList } from '../../util/pure/lists.ts';
-import type { CauseAndRemedy, FindingWithoutSeverity } from './finding.ts';
-import { hasOutageExceededGracePeriod } from './grace-period.ts';
+import type { PolicyDenial } from '../../../../common/model/evidence.ts';
+import { listPeerPorts } from '../../../../common/model/profile.ts';
+import { formatFindingRemedy } from '../../../../common/problems/finding-remedies.ts';
+import { groupBy } from '../../../../common/util/pure/collections.ts';
+import { formatNameList } from '../../../../common/util/pure/lists.ts';
+import type { Evaluation } from '../../../quorum/evaluation.ts';
+import type { CauseAndRemedy, FindingWithoutSeverity } from '../finding.ts';
+import { hasOutageExceededGracePeriod } from '../grace-period.ts';
 import { getEnvoyStatus, PROXY_CONFIGURATION_EVIDENCE } from './loopback-delivery.ts';
 
 /** A server that reports its status over HTTP may also use HTTP between members. */

@@ -1,6 +1,6 @@
-import { AMBIENT_TUNNEL_PORT } from '../../problems/mesh-advice.ts';
-import type { Evaluation } from '../../quorum/evaluation.ts';
-import { formatPeerPorts, formatSentence } from '../format.ts';
+import { AMBIENT_TUNNEL_PORT } from '../../../../common/problems/mesh-advice.ts';
+import type { Evaluation } from '../../../quorum/evaluation.ts';
+import { formatPeerPorts, formatSentence } from '../../format.ts';
 
 /**
  * Returns advice on excluding ports from Istio with pod annotations. It tells the user to keep the

@@ -1,17 +1,17 @@
 /** Detects that the node's proxy of Istio's ambient mode is gone or hung. Both look like a network fault. */
 
-import type { Socket } from '../../model/socket.ts';
-import { formatFindingRemedy } from '../../problems/finding-remedies.ts';
-import { AMBIENT_TUNNEL_PORT } from '../../problems/mesh-advice.ts';
+import type { Socket } from '../../../../common/model/socket.ts';
+import { formatFindingRemedy } from '../../../../common/problems/finding-remedies.ts';
+import { AMBIENT_TUNNEL_PORT } from '../../../../common/problems/mesh-advice.ts';
 import {
   hasConditionLasted,
   isOneShotScan,
   type TrackedConditionKey,
-} from '../../quorum/conditions.ts';
-import { getProxyQueueKey } from '../../quorum/connections/queues.ts';
-import type { Evaluation } from '../../quorum/evaluation.ts';
-import { formatSockets } from '../format.ts';
-import type { FindingWithoutSeverity } from './finding.ts';
+} from '../../../quorum/conditions.ts';
+import { getProxyQueueKey } from '../../../quorum/connections/queues.ts';
+import type { Evaluation } from '../../../quorum/evaluation.ts';
+import { formatSockets } from '../../format.ts';
+import type { FindingWithoutSeverity } from '../finding.ts';
 
 const BYPASSED: TrackedConditionKey = 'finding ztunnel-down bypassed';
 

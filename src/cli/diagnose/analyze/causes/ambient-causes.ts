@@ -1,10 +1,10 @@
 /** The faults of Istio's ambient mode, which would otherwise look like faults of the network or the servers. */
 
-import { formatFindingRemedy } from '../../../../problems/finding-remedies.ts';
-import { AMBIENT_TUNNEL_PORT } from '../../../../problems/mesh-advice.ts';
-import { createStep } from '../../../../problems/steps.ts';
-import { formatNameList } from '../../../../util/pure/lists.ts';
-import { listCauseSteps } from '../../../problems/cause-remedies.ts';
+import { formatFindingRemedy } from '../../../../common/problems/finding-remedies.ts';
+import { AMBIENT_TUNNEL_PORT } from '../../../../common/problems/mesh-advice.ts';
+import { createStep } from '../../../../common/problems/steps.ts';
+import { formatNameList } from '../../../../common/util/pure/lists.ts';
+import { listCauseSteps } from '../../problems/cause-remedies.ts';
 import {
   type AnalysisContext,
   createDiagnosedProblem,

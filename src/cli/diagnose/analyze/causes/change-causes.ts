@@ -1,6 +1,6 @@
 /** Finds the changes that separate the failing members from the working ones, whatever the fault is. */
-import { createStep } from '../../../../problems/steps.ts';
-import { joinWithAnd } from '../../../../util/pure/lists.ts';
+import { createStep } from '../../../../common/problems/steps.ts';
+import { joinWithAnd } from '../../../../common/util/pure/lists.ts';
 import { reverseDifference } from '../../collect/spec-differences.ts';
 import { type ChangeContext, type ComparedMember, RELATED_WITHIN_MS } from '../change-members.ts';
 import { createDiagnosedProblem } from '../evaluate-member.ts';

@@ -1,10 +1,10 @@
 /** Compares the endpoints of the client Services with the members and their listeners. */
 
-import { listPeerPorts } from '../../../../model/profile.ts';
-import { joinWithAnd } from '../../../../util/pure/lists.ts';
-import { quoteShellArgument } from '../../../../util/pure/shell.ts';
-import { listCauseSteps } from '../../../problems/cause-remedies.ts';
+import { listPeerPorts } from '../../../../common/model/profile.ts';
+import { joinWithAnd } from '../../../../common/util/pure/lists.ts';
+import { quoteShellArgument } from '../../../../common/util/pure/shell.ts';
 import type { ClientService } from '../../collect/collection.ts';
+import { listCauseSteps } from '../../problems/cause-remedies.ts';
 import {
   type AnalysisContext,
   createDiagnosedProblem,

@@ -1,21 +1,21 @@
 /** Detects members that are in the quorum but hold different data. */
 
-import type { DataReading } from '../../../../model/data-readings.ts';
-import { readDataReading } from '../../../../model/server-status.ts';
 import {
   type DataOffset,
   type Divergence,
   findDivergence,
   groupDigestChecks,
-} from '../../../../quorum/ensemble/divergence.ts';
-import type { DataAgreement } from '../../../../quorum/stop/stop-facts.ts';
+} from '../../../../agent/quorum/ensemble/divergence.ts';
 import {
   buildDivergenceFinding,
   describeDigestMismatch,
-} from '../../../../report/findings/divergence.ts';
-import { findMostFrequent } from '../../../../util/pure/collections.ts';
-import { joinWithAnd } from '../../../../util/pure/lists.ts';
-import { readProblemSteps } from '../../../problems/problem-steps.ts';
+} from '../../../../agent/report/findings/divergence.ts';
+import type { DataReading } from '../../../../common/model/data-readings.ts';
+import { readDataReading } from '../../../../common/model/server-status.ts';
+import { findMostFrequent } from '../../../../common/util/pure/collections.ts';
+import { joinWithAnd } from '../../../../common/util/pure/lists.ts';
+import type { DataAgreement } from '../../../../hold/checks/stop-facts.ts';
+import { readProblemSteps } from '../../problems/problem-steps.ts';
 import {
   type AnalysisContext,
   createDiagnosedProblem,

@@ -1,9 +1,9 @@
 /** Finds out why the members cannot resolve each other's names. */
 
-import { createStep } from '../../../../problems/steps.ts';
-import { joinWithAnd } from '../../../../util/pure/lists.ts';
-import { listCauseSteps } from '../../../problems/cause-remedies.ts';
+import { createStep } from '../../../../common/problems/steps.ts';
+import { joinWithAnd } from '../../../../common/util/pure/lists.ts';
 import type { ChangeHistory } from '../../collect/change-history.ts';
+import { listCauseSteps } from '../../problems/cause-remedies.ts';
 import {
   type CauseContext,
   createDiagnosedProblem,

@@ -1,6 +1,6 @@
-import { createStep } from '../../../../problems/steps.ts';
-import { listCauseSteps } from '../../../problems/cause-remedies.ts';
+import { createStep } from '../../../../common/problems/steps.ts';
 import type { ContainerState, PodFailureDetails } from '../../collect/collection.ts';
+import { listCauseSteps } from '../../problems/cause-remedies.ts';
 import {
   type EvaluatedMember,
   findServerContainerState,

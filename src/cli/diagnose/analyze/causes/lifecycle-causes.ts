@@ -1,12 +1,12 @@
 /** Finds members whose server is not running, or whose pod the StatefulSet does not create or manage. */
 
-import { getStopRequirements } from '../../../../collectors/server/stop-requirements.ts';
-import { createStep } from '../../../../problems/steps.ts';
-import { getMajority } from '../../../../quorum/ensemble/voter-list.ts';
-import { computeMajorityThreshold } from '../../../../quorum/members/resolve-members.ts';
-import { joinWithAnd } from '../../../../util/pure/lists.ts';
-import { formatNamespaceFlag, quoteShellArgument } from '../../../../util/pure/shell.ts';
-import { listCauseSteps } from '../../../problems/cause-remedies.ts';
+import { getStopRequirements } from '../../../../agent/evidence/server/stop-requirements.ts';
+import { getMajority } from '../../../../agent/quorum/ensemble/voter-list.ts';
+import { computeMajorityThreshold } from '../../../../agent/quorum/members/resolve-members.ts';
+import { createStep } from '../../../../common/problems/steps.ts';
+import { joinWithAnd } from '../../../../common/util/pure/lists.ts';
+import { formatNamespaceFlag, quoteShellArgument } from '../../../../common/util/pure/shell.ts';
+import { listCauseSteps } from '../../problems/cause-remedies.ts';
 import { describeContainerState } from '../containers.ts';
 import {
   type AnalysisContext,

@@ -1,8 +1,9 @@
-import { createStep, hasAction } from '../../../../problems/steps.ts';
-import { groupBy } from '../../../../util/pure/collections.ts';
-import { findLevel, isRoutineLevel } from '../../../logs/line-kinds.ts';
-import { reportsFailure, summarizeMessage } from '../../../logs/notable-messages.ts';
-import type { LogErrorMatch } from '../../../logs/scanner.ts';
+import { createStep, hasAction } from '../../../../common/problems/steps.ts';
+import { groupBy } from '../../../../common/util/pure/collections.ts';
+import type { ContainerState } from '../../collect/collection.ts';
+import { findLevel, isRoutineLevel } from '../../logs/line-kinds.ts';
+import { reportsFailure, summarizeMessage } from '../../logs/notable-messages.ts';
+import type { LogErrorMatch } from '../../logs/scanner.ts';
 import {
   isAboutSameFile,
   isCommandError,
@@ -10,10 +11,9 @@ import {
   isRejectedSetting,
   isSeriousCommandError,
   isSetupScriptLine,
-} from '../../../logs/start-errors.ts';
-import { isExitMessage, removeNumbers } from '../../../logs/tail.ts';
-import { listCauseSteps } from '../../../problems/cause-remedies.ts';
-import type { ContainerState } from '../../collect/collection.ts';
+} from '../../logs/start-errors.ts';
+import { isExitMessage, removeNumbers } from '../../logs/tail.ts';
+import { listCauseSteps } from '../../problems/cause-remedies.ts';
 import { hasExitedWithError } from '../containers.ts';
 import {
   type EvaluatedMember,

@@ -1,11 +1,11 @@
-import { createStep } from '../../../../problems/steps.ts';
-import { SYSTEM_OUTAGE_REMEDIES } from '../../../../profiles/outage-remedies.ts';
-import { formatSockets } from '../../../../report/format.ts';
-import { groupBy } from '../../../../util/pure/collections.ts';
-import { joinWithAnd } from '../../../../util/pure/lists.ts';
-import { quoteShellArgument } from '../../../../util/pure/shell.ts';
-import { listCauseSteps } from '../../../problems/cause-remedies.ts';
-import { readProblemSteps } from '../../../problems/problem-steps.ts';
+import { formatSockets } from '../../../../agent/report/format.ts';
+import { createStep } from '../../../../common/problems/steps.ts';
+import { groupBy } from '../../../../common/util/pure/collections.ts';
+import { joinWithAnd } from '../../../../common/util/pure/lists.ts';
+import { quoteShellArgument } from '../../../../common/util/pure/shell.ts';
+import { SYSTEM_OUTAGE_REMEDIES } from '../../../../systems/shared/outage-remedies.ts';
+import { listCauseSteps } from '../../problems/cause-remedies.ts';
+import { readProblemSteps } from '../../problems/problem-steps.ts';
 import {
   type AnalysisContext,
   createDiagnosedProblem,

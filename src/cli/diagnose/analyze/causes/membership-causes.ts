@@ -1,15 +1,15 @@
-import { getQuorumPort } from '../../../../model/profile.ts';
-import { formatPodDeletion } from '../../../../problems/restart-steps.ts';
-import { addRequirement, createStep } from '../../../../problems/steps.ts';
 import {
   findSplitBrainRisk,
   type SplitBrainRisk,
-} from '../../../../quorum/ensemble/split-brain.ts';
-import { computeMajorityThreshold } from '../../../../quorum/members/resolve-members.ts';
-import { groupBy } from '../../../../util/pure/collections.ts';
-import { joinWithAnd } from '../../../../util/pure/lists.ts';
-import { listCauseSteps, RESTORE_VOTER_LIST } from '../../../problems/cause-remedies.ts';
+} from '../../../../agent/quorum/ensemble/split-brain.ts';
+import { computeMajorityThreshold } from '../../../../agent/quorum/members/resolve-members.ts';
+import { getQuorumPort } from '../../../../common/model/profile.ts';
+import { formatPodDeletion } from '../../../../common/problems/restart-steps.ts';
+import { addRequirement, createStep } from '../../../../common/problems/steps.ts';
+import { groupBy } from '../../../../common/util/pure/collections.ts';
+import { joinWithAnd } from '../../../../common/util/pure/lists.ts';
 import { formatVoters, includesMember, type MemberList } from '../../collect/member-lists.ts';
+import { listCauseSteps, RESTORE_VOTER_LIST } from '../../problems/cause-remedies.ts';
 import {
   type AnalysisContext,
   createDiagnosedProblem,

@@ -1,5 +1,5 @@
-import { FINDING_CODES } from '../../../../problems/findings.ts';
-import { hasTrait } from '../../../problems/causes.ts';
+import { FINDING_CODES } from '../../../../common/problems/findings.ts';
+import { hasTrait } from '../../problems/causes.ts';
 import type { AnalysisContext } from '../evaluate-member.ts';
 import { hasDirectMeshEvidence, listMemberFindings } from '../member-findings.ts';
 import type { DiagnosedProblem } from '../schema.ts';

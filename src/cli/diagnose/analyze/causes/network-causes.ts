@@ -1,14 +1,14 @@
-import { formatFindingRemedy } from '../../../../problems/finding-remedies.ts';
-import { createStep } from '../../../../problems/steps.ts';
 import {
   describePartition,
   findPartialPartition,
   type PairReachability,
-} from '../../../../quorum/ensemble/partition.ts';
-import { explainPartition } from '../../../../report/findings/ensemble.ts';
-import { joinWithAnd } from '../../../../util/pure/lists.ts';
-import { describeOtherMembers } from '../../../../util/terminal.ts';
-import { listCauseSteps } from '../../../problems/cause-remedies.ts';
+} from '../../../../agent/quorum/ensemble/partition.ts';
+import { explainPartition } from '../../../../agent/report/findings/ensemble.ts';
+import { formatFindingRemedy } from '../../../../common/problems/finding-remedies.ts';
+import { createStep } from '../../../../common/problems/steps.ts';
+import { joinWithAnd } from '../../../../common/util/pure/lists.ts';
+import { describeOtherMembers } from '../../../../common/util/terminal.ts';
+import { listCauseSteps } from '../../problems/cause-remedies.ts';
 import {
   type AnalysisContext,
   createDiagnosedProblem,

@@ -1,10 +1,10 @@
 /** Names the NetworkPolicies that close the servers' ports. Only a failed test connection confirms such a cause. */
 
-import { createStep } from '../../../../problems/steps.ts';
-import { groupBy } from '../../../../util/pure/collections.ts';
-import { formatNameList } from '../../../../util/pure/lists.ts';
-import { listCauseSteps } from '../../../problems/cause-remedies.ts';
+import { createStep } from '../../../../common/problems/steps.ts';
+import { groupBy } from '../../../../common/util/pure/collections.ts';
+import { formatNameList } from '../../../../common/util/pure/lists.ts';
 import type { ClosedPorts, DnsEgress } from '../../collect/collection.ts';
+import { listCauseSteps } from '../../problems/cause-remedies.ts';
 import { type AnalysisContext, createDiagnosedProblem } from '../evaluate-member.ts';
 import type { DiagnosedProblem } from '../schema.ts';
 

@@ -1,8 +1,8 @@
-import { needsMajority } from '../../../../model/profile.ts';
-import { isQuorum, type VoterList } from '../../../../quorum/ensemble/voter-list.ts';
-import { groupBy } from '../../../../util/pure/collections.ts';
-import { joinWithAnd } from '../../../../util/pure/lists.ts';
-import { listCauseSteps } from '../../../problems/cause-remedies.ts';
+import { isQuorum, type VoterList } from '../../../../agent/quorum/ensemble/voter-list.ts';
+import { needsMajority } from '../../../../common/model/profile.ts';
+import { groupBy } from '../../../../common/util/pure/collections.ts';
+import { joinWithAnd } from '../../../../common/util/pure/lists.ts';
+import { listCauseSteps } from '../../problems/cause-remedies.ts';
 import { type AnalysisContext, createDiagnosedProblem } from '../evaluate-member.ts';
 import type { DiagnosedProblem } from '../schema.ts';
 

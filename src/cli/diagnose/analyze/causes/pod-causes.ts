@@ -1,9 +1,9 @@
-import { isReadable } from '../../../../model/server-status.ts';
-import { createStep } from '../../../../problems/steps.ts';
-import { joinWithAnd } from '../../../../util/pure/lists.ts';
-import { formatNamespaceFlag, quoteShellArgument } from '../../../../util/pure/shell.ts';
-import { listCauseSteps } from '../../../problems/cause-remedies.ts';
+import { isReadable } from '../../../../common/model/server-status.ts';
+import { createStep } from '../../../../common/problems/steps.ts';
+import { joinWithAnd } from '../../../../common/util/pure/lists.ts';
+import { formatNamespaceFlag, quoteShellArgument } from '../../../../common/util/pure/shell.ts';
 import type { ContainerState } from '../../collect/collection.ts';
+import { listCauseSteps } from '../../problems/cause-remedies.ts';
 import { describeContainerState, findFailedDataServer, isContainerFailing } from '../containers.ts';
 import {
   type AnalysisContext,

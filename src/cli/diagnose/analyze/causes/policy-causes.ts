@@ -5,12 +5,12 @@ import {
   formatPolicyName,
   formatPolicyRemoval,
   formatRestartCommand,
-} from '../../../../problems/policy-command.ts';
-import type { Severity } from '../../../../problems/severity.ts';
-import { createStep } from '../../../../problems/steps.ts';
-import { joinWithAnd } from '../../../../util/pure/lists.ts';
-import { listCauseSteps } from '../../../problems/cause-remedies.ts';
+} from '../../../../common/problems/policy-command.ts';
+import type { Severity } from '../../../../common/problems/severity.ts';
+import { createStep } from '../../../../common/problems/steps.ts';
+import { joinWithAnd } from '../../../../common/util/pure/lists.ts';
 import type { CollectedEnsembleData } from '../../collect/collection.ts';
+import { listCauseSteps } from '../../problems/cause-remedies.ts';
 import {
   type AnalysisContext,
   createDiagnosedProblem,

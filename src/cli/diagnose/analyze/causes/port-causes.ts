@@ -1,10 +1,10 @@
 /** Finds members that use the peer ports in other roles than the working quorum does. */
 
-import { createStep } from '../../../../problems/steps.ts';
-import { joinWithAnd } from '../../../../util/pure/lists.ts';
-import { quoteShellArgument } from '../../../../util/pure/shell.ts';
-import { listCauseSteps } from '../../../problems/cause-remedies.ts';
+import { createStep } from '../../../../common/problems/steps.ts';
+import { joinWithAnd } from '../../../../common/util/pure/lists.ts';
+import { quoteShellArgument } from '../../../../common/util/pure/shell.ts';
 import { findSwappablePorts } from '../../collect/ports-in-use.ts';
+import { listCauseSteps } from '../../problems/cause-remedies.ts';
 import { type CauseContext, createDiagnosedProblem, isInQuorum } from '../evaluate-member.ts';
 import type { DiagnosedProblem } from '../schema.ts';
 

@@ -1,9 +1,9 @@
 /** Finds faults in data that is replicated outside the quorum, which the votes say nothing about. */
 
-import { getStopRequirements } from '../../../../collectors/server/stop-requirements.ts';
-import { formatNameList, joinWithAnd } from '../../../../util/pure/lists.ts';
-import { quoteShellArgument } from '../../../../util/pure/shell.ts';
-import { listCauseSteps } from '../../../problems/cause-remedies.ts';
+import { getStopRequirements } from '../../../../agent/evidence/server/stop-requirements.ts';
+import { formatNameList, joinWithAnd } from '../../../../common/util/pure/lists.ts';
+import { quoteShellArgument } from '../../../../common/util/pure/shell.ts';
+import { listCauseSteps } from '../../problems/cause-remedies.ts';
 import { describeContainerState, findFailedDataServer } from '../containers.ts';
 import { type AnalysisContext, createDiagnosedProblem } from '../evaluate-member.ts';
 import { explainLoggedError, mergeFailureExplanationsByCode } from '../explanations.ts';

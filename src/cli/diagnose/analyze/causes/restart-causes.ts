@@ -1,10 +1,10 @@
 /** Explains why a server that works at this moment keeps restarting. */
 
-import type { Profile } from '../../../../model/profile.ts';
-import { createStep } from '../../../../problems/steps.ts';
-import { quoteShellArgument } from '../../../../util/pure/shell.ts';
-import { listCauseSteps } from '../../../problems/cause-remedies.ts';
-import { needsRebuild } from '../../../problems/problem-steps.ts';
+import type { Profile } from '../../../../common/model/profile.ts';
+import { createStep } from '../../../../common/problems/steps.ts';
+import { quoteShellArgument } from '../../../../common/util/pure/shell.ts';
+import { listCauseSteps } from '../../problems/cause-remedies.ts';
+import { needsRebuild } from '../../problems/problem-steps.ts';
 import type { RestartLoop } from '../containers.ts';
 import type { EvaluatedMember } from '../evaluate-member.ts';
 import { explainLoggedError, type MemberFailureExplanation } from '../explanations.ts';

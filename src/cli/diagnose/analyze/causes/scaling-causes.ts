@@ -1,14 +1,14 @@
 /** Finds a StatefulSet whose replicas were changed without the servers' voter list. */
 
-import { getFirstDnsLabel } from '../../../../model/member-names.ts';
-import { createStep, type Step } from '../../../../problems/steps.ts';
-import { joinWithAnd } from '../../../../util/pure/lists.ts';
-import { formatNamespaceFlag, quoteShellArgument } from '../../../../util/pure/shell.ts';
-import { listCauseSteps } from '../../../problems/cause-remedies.ts';
-import { listUnstartedVoterSteps } from '../../../profiles/etcd-members.ts';
-import { createVoterRemoval } from '../../../profiles/zookeeper-members.ts';
+import { getFirstDnsLabel } from '../../../../common/model/member-names.ts';
+import { createStep, type Step } from '../../../../common/problems/steps.ts';
+import { joinWithAnd } from '../../../../common/util/pure/lists.ts';
+import { formatNamespaceFlag, quoteShellArgument } from '../../../../common/util/pure/shell.ts';
+import { listUnstartedVoterSteps } from '../../../../systems/etcd/voters.ts';
+import { createVoterRemoval } from '../../../../systems/zookeeper/voters.ts';
 import type { CollectedPod } from '../../collect/collection.ts';
 import { formatVoters, includesMember } from '../../collect/member-lists.ts';
+import { listCauseSteps } from '../../problems/cause-remedies.ts';
 import { hasExitedWithError } from '../containers.ts';
 import {
   type AnalysisContext,

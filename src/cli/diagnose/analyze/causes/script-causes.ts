@@ -1,7 +1,10 @@
 /** Finds a server that a script blocks. */
 
-import { formatNamespaceFlag, quoteShellArgument } from '../../../../util/pure/shell.ts';
-import { listBlockingScriptSteps, reportsBlockingScript } from '../../../profiles/redis-scripts.ts';
+import { formatNamespaceFlag, quoteShellArgument } from '../../../../common/util/pure/shell.ts';
+import {
+  listBlockingScriptSteps,
+  reportsBlockingScript,
+} from '../../../../systems/shared/redis/blocking-scripts.ts';
 import { type AnalysisContext, createDiagnosedProblem } from '../evaluate-member.ts';
 import type { DiagnosedProblem } from '../schema.ts';
 

@@ -2,12 +2,12 @@
  * A container reads its Secrets when it starts. After an edit, any restart therefore gives one member other values
  * than the running ones, and the change that caused the restart looks like the fault.
  */
-import { createStep, hasAction } from '../../../../problems/steps.ts';
-import { joinWithAnd } from '../../../../util/pure/lists.ts';
-import { listCauseSteps } from '../../../problems/cause-remedies.ts';
-import { hasRole, hasTrait } from '../../../problems/causes.ts';
-import { listRotationSteps, membersShareLogin } from '../../../profiles/password-rotation.ts';
+import { createStep, hasAction } from '../../../../common/problems/steps.ts';
+import { joinWithAnd } from '../../../../common/util/pure/lists.ts';
 import { isKnownSidecar } from '../../collect/pod-details.ts';
+import { listCauseSteps } from '../../problems/cause-remedies.ts';
+import { hasRole, hasTrait } from '../../problems/causes.ts';
+import { listRotationSteps, membersShareLogin } from '../../problems/password-rotation.ts';
 import { hasExitedWithError, isContainerFailing } from '../containers.ts';
 import {
   type CauseContext,

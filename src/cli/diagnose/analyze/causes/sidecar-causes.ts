@@ -1,9 +1,9 @@
 import {
   explainUnreachableSidecars,
   UNREACHABLE_SIDECARS_IMPACT,
-} from '../../../../report/findings/peer-sidecars.ts';
-import { joinWithAnd } from '../../../../util/pure/lists.ts';
-import { readProblemSteps } from '../../../problems/problem-steps.ts';
+} from '../../../../agent/report/findings/peer-sidecars.ts';
+import { joinWithAnd } from '../../../../common/util/pure/lists.ts';
+import { readProblemSteps } from '../../problems/problem-steps.ts';
 import { type AnalysisContext, createDiagnosedProblem, isInQuorum } from '../evaluate-member.ts';
 import type { DiagnosedProblem } from '../schema.ts';
 

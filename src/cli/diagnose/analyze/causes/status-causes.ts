@@ -1,20 +1,23 @@
 /** Finds the causes that the servers' own status shows, and that their sockets cannot show. */
 
-import { formatFindingRemedy } from '../../../../problems/finding-remedies.ts';
-import { createStep } from '../../../../problems/steps.ts';
 import {
   areRivalWriters,
   findRivalWriters,
   readWriterClaim,
   type WriterClaim,
-} from '../../../../quorum/local/rival-writers.ts';
+} from '../../../../agent/quorum/local/rival-writers.ts';
 import {
   ABANDONED_PRIMARY_CAUSE,
   classifyLoneWriter,
-} from '../../../../report/findings/multiple-writers.ts';
-import { joinWithAnd } from '../../../../util/pure/lists.ts';
-import { listCauseSteps } from '../../../problems/cause-remedies.ts';
-import { listShardReplacementSteps, RESTORE_LOST_SHARDS } from '../../../profiles/redis-shards.ts';
+} from '../../../../agent/report/findings/multiple-writers.ts';
+import { formatFindingRemedy } from '../../../../common/problems/finding-remedies.ts';
+import { createStep } from '../../../../common/problems/steps.ts';
+import { joinWithAnd } from '../../../../common/util/pure/lists.ts';
+import {
+  listShardReplacementSteps,
+  RESTORE_LOST_SHARDS,
+} from '../../../../systems/redis-cluster/lost-shards.ts';
+import { listCauseSteps } from '../../problems/cause-remedies.ts';
 import {
   type AnalysisContext,
   type CauseContext,

@@ -1,9 +1,9 @@
 /** Finds out why a pod is unready although its server runs. */
 
-import { createStep } from '../../../../problems/steps.ts';
-import { joinWithAnd } from '../../../../util/pure/lists.ts';
-import { quoteShellArgument } from '../../../../util/pure/shell.ts';
-import { listCauseSteps } from '../../../problems/cause-remedies.ts';
+import { createStep } from '../../../../common/problems/steps.ts';
+import { joinWithAnd } from '../../../../common/util/pure/lists.ts';
+import { quoteShellArgument } from '../../../../common/util/pure/shell.ts';
+import { listCauseSteps } from '../../problems/cause-remedies.ts';
 import { findFailedDataServer, isContainerFailing } from '../containers.ts';
 import {
   type AnalysisContext,

@@ -1,10 +1,10 @@
 /** Finds members that store their data in the same folder. */
 
-import type { Profile } from '../../../../model/profile.ts';
-import { groupBy } from '../../../../util/pure/collections.ts';
-import { joinWithAnd } from '../../../../util/pure/lists.ts';
-import { listCauseSteps } from '../../../problems/cause-remedies.ts';
-import { hasTrait } from '../../../problems/causes.ts';
+import type { Profile } from '../../../../common/model/profile.ts';
+import { groupBy } from '../../../../common/util/pure/collections.ts';
+import { joinWithAnd } from '../../../../common/util/pure/lists.ts';
+import { listCauseSteps } from '../../problems/cause-remedies.ts';
+import { hasTrait } from '../../problems/causes.ts';
 import { type CauseContext, createDiagnosedProblem, isFailing } from '../evaluate-member.ts';
 import type { DiagnosedProblem } from '../schema.ts';
 

@@ -1,17 +1,14 @@
 /** Runs a failover only if its preconditions are met, and has the checks that both kinds of failover share. */
-import {
-  getRedisErrorCode,
-  isUnknownCommand,
-  type RedisCommand,
-} from '../../../../collectors/redis/resp.ts';
-import { findWriteRefusal } from '../../../../collectors/redis/writes.ts';
-import { isAccepted } from '../../risks.ts';
+
+import { isAccepted } from '../../../../cli/rollout/risks.ts';
 import {
   type HandoverObstacle,
   type HandoverOutcome,
   type HandoverProcedure,
   isLasting,
-} from '../procedure.ts';
+} from '../../failover.ts';
+import { getRedisErrorCode, isUnknownCommand, type RedisCommand } from '../status/resp.ts';
+import { findWriteRefusal } from '../status/writes.ts';
 import { explainReply, type Link, type Reply, type Session, withSessions } from './session.ts';
 
 /** A precondition changes nothing, and returns no obstacle if it is met. */

@@ -1,5 +1,5 @@
 /** Writes the start of a failover script, which runs with `sh -e` and needs only `sleep`, `cat` and the server's CLI. */
-import type { HandoverScriptInput } from '../procedure.ts';
+import type { HandoverScriptInput } from '../../failover.ts';
 
 const PASSWORD_VARIABLE = /^(?:(?:REDIS|VALKEY)_PASSWORD(?:_FILE)?|AUTH)$/;
 

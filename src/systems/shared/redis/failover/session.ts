@@ -1,18 +1,15 @@
 /** Holds the connections of a handover to the Redis servers and sentinels. */
-import { createRedisClient } from '../../../../collectors/redis/adapter.ts';
-import {
-  getRedisErrorCode,
-  type RedisCommand,
-  type RedisReply,
-} from '../../../../collectors/redis/resp.ts';
-import type { ServerTarget } from '../../../../collectors/server/connection.ts';
-import { getErrorMessage } from '../../../../util/pure/errors.ts';
+
+import { getErrorMessage } from '../../../../common/util/pure/errors.ts';
 import type {
   HandoverDependencies,
   HandoverFailure,
   HandoverObstacle,
   HandoverPods,
-} from '../procedure.ts';
+} from '../../failover.ts';
+import type { ServerTarget } from '../../status/connection.ts';
+import { createRedisClient } from '../status/adapter.ts';
+import { getRedisErrorCode, type RedisCommand, type RedisReply } from '../status/resp.ts';
 
 /** A replica acknowledges its offset once a second. */
 export const CATCH_UP_MS = 3_000;

@@ -1,24 +1,24 @@
+import { readBasicCredentials } from '../../../../common/io/client-connection.ts';
 import {
   BLOCKED_BY_SCRIPT,
   createServerStatus,
   isReadable,
   type ServerStatus,
-} from '../../model/server-status.ts';
-import { readBasicCredentials } from '../client-connection.ts';
-import type { ConnectionRefusal } from '../server/adapter.ts';
+} from '../../../../common/model/server-status.ts';
+import type { ConnectionRefusal } from '../../status/adapter.ts';
 import {
   type Connection,
   convertErrorToServerStatus,
   isSameServerTarget,
   openConnection,
   type ServerTarget,
-} from '../server/connection.ts';
-import { createLoginHistory } from '../server/logins.ts';
+} from '../../status/connection.ts';
+import { createLoginHistory } from '../../status/logins.ts';
 import {
   createConnectionTestFilter,
   describeConnectionFailure,
-} from '../server/new-connections.ts';
-import { createRejectionLimiter } from '../server/rejections.ts';
+} from '../../status/new-connections.ts';
+import { createRejectionLimiter } from '../../status/rejections.ts';
 import {
   encodeCommand,
   getRedisErrorCode,

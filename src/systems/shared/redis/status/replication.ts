@@ -1,6 +1,6 @@
 /** Parses the reply to `INFO replication`. */
-import type { Replication, ServerStatus } from '../../model/server-status.ts';
-import { extractHost } from '../server/hosts.ts';
+import type { Replication, ServerStatus } from '../../../../common/model/server-status.ts';
+import { extractHost } from '../../status/hosts.ts';
 import { readInfoField } from './resp.ts';
 
 export function describeUnreadReplication({ state, reason }: ServerStatus): Replication {

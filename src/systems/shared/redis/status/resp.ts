@@ -1,4 +1,4 @@
-import { RequestError } from '../server/connection.ts';
+import { RequestError } from '../../status/connection.ts';
 
 /** A value of the Redis serialization protocol, RESP2. An error keeps only its code, such as `NOAUTH`. */
 export type RedisReply =

@@ -3,8 +3,8 @@
  * so that command is sent only if `INFO` leaves a question open.
  */
 
-import type { Replication, ServerStatus } from '../../model/server-status.ts';
-import { parseCount } from '../../util/pure/numbers.ts';
+import type { Replication, ServerStatus } from '../../../../common/model/server-status.ts';
+import { parseCount } from '../../../../common/util/pure/numbers.ts';
 import type { RedisCommandSender } from './adapter.ts';
 import { type RedisReply, readInfoField, readMapValue } from './resp.ts';
 

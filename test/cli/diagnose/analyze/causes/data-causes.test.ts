@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { serveRedis } from '../../../../collectors/server/fake-servers.ts';
-import { ADDRESSES } from '../../../../commands/scan/captures.ts';
-import { listens, row } from '../../../../links/rows.ts';
-import { fileText } from '../../../../sockets/kernel-text.ts';
+import { listens, row } from '../../../../agent/connections/rows.ts';
+import { serveRedis } from '../../../../agent/evidence/server/fake-servers.ts';
+import { fileText } from '../../../../agent/sockets/kernel-text.ts';
 import { writeProcFolder } from '../../../rollout/fake-rollout.ts';
+import { ADDRESSES } from '../../../scan/captures.ts';
 import {
   createTempFolder,
   diagnoseAsJson,

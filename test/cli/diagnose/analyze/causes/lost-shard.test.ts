@@ -1,8 +1,8 @@
 // Release 0.9.0 saved these folders after db-2 and db-3, a master and its replica, had lost their volumes.
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import type { CollectedPod } from '../../../../../src/cli/inspection/collect/collection.ts';
-import type { ServerStatus } from '../../../../../src/model/server-status.ts';
+import type { CollectedPod } from '../../../../../src/cli/diagnose/collect/collection.ts';
+import type { ServerStatus } from '../../../../../src/common/model/server-status.ts';
 import { diagnoseSaved } from '../saved-diagnosis.ts';
 
 type EditPod = (pod: CollectedPod) => CollectedPod;

@@ -3,9 +3,9 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { diagnosisSchema } from '../../../../../src/cli/inspection/analyze/schema.ts';
-import { findPolicyDenial } from '../../../../../src/collectors/envoy/authorization.ts';
-import { readLiveChains } from '../../../../collectors/envoy/live-listeners.ts';
+import { findPolicyDenial } from '../../../../../src/agent/evidence/mesh/authorization.ts';
+import { diagnosisSchema } from '../../../../../src/cli/diagnose/analyze/schema.ts';
+import { readLiveChains } from '../../../../agent/evidence/mesh/live-listeners.ts';
 import { createTempFolder, runDiagnoseWith } from '../../fake-cluster.ts';
 
 interface SavedPod {

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { POD_LOGIN_FOLDER } from '../../../../../src/cli/kubernetes/pod-login.ts';
-import { ADDRESSES } from '../../../../commands/scan/captures.ts';
-import { createLeaderReport } from '../../../../http/sample-report.ts';
+import { POD_LOGIN_FOLDER } from '../../../../../src/cli/kubectl/pod-login.ts';
+import { createLeaderReport } from '../../../../agent/http/sample-report.ts';
 import { listPolicy } from '../../../rollout/fake-admission.ts';
+import { ADDRESSES } from '../../../scan/captures.ts';
 import {
   createStatefulSet,
   createTempFolder,

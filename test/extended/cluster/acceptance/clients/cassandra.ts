@@ -1,4 +1,7 @@
-import { type Connection, openConnection } from '../../../../src/collectors/server/connection.ts';
+import {
+  type Connection,
+  openConnection,
+} from '../../../../../src/systems/shared/status/connection.ts';
 import { ADMIN_TIMEOUT_MS } from '../../../lab/harness/client.ts';
 import {
   CLIENT_PORT,

@@ -1,9 +1,15 @@
 import assert from 'node:assert/strict';
 import * as z from 'zod';
-import { getRedisErrorCode, type RedisReply } from '../../../../src/collectors/redis/resp.ts';
-import { type Connection, openConnection } from '../../../../src/collectors/server/connection.ts';
+import {
+  getRedisErrorCode,
+  type RedisReply,
+} from '../../../../../src/systems/shared/redis/status/resp.ts';
+import {
+  type Connection,
+  openConnection,
+} from '../../../../../src/systems/shared/status/connection.ts';
+import { run } from '../../../../support/programs.ts';
 import { sendCommands } from '../../../lab/systems/redis/commands.ts';
-import { run } from '../../../support/programs.ts';
 import { PASSWORD, type Servers } from '../servers.ts';
 import type { Client, Lane } from '../writer.ts';
 

@@ -1,5 +1,5 @@
 import { existsSync, renameSync } from 'node:fs';
-import type { StepAction } from '../../../../src/problems/steps.ts';
+import type { StepAction } from '../../../../../src/common/problems/steps.ts';
 import type { Shell } from '../../harness/shell.ts';
 
 /**

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { eventually } from '../../../support/eventually.ts';
+import { eventually } from '../../../../support/eventually.ts';
 import type { Shell } from '../../harness/shell.ts';
 import {
   findOwner,

@@ -1,4 +1,4 @@
-import { getEffect, type Step, type StepAction } from '../../../../src/problems/steps.ts';
+import { getEffect, type Step, type StepAction } from '../../../../../src/common/problems/steps.ts';
 import type { Action } from './action.ts';
 import { ETCD_ACTIONS } from './etcd.ts';
 import { POD_ACTIONS } from './pods.ts';

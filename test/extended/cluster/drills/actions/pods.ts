@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { statfsSync } from 'node:fs';
-import { eventually } from '../../../support/eventually.ts';
+import { eventually } from '../../../../support/eventually.ts';
 import type { Shell } from '../../harness/shell.ts';
 import { findOwner, listMembers, locateOnNode, lookUpPod } from '../lookups.ts';
 import type { Action } from './action.ts';

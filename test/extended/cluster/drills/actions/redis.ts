@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { eventually } from '../../../support/eventually.ts';
+import { eventually } from '../../../../support/eventually.ts';
 import type { Shell } from '../../harness/shell.ts';
 import { findClaim, locateOnNode, lookUpAnyMember, lookUpPod, readPassword } from '../lookups.ts';
 import { type Action, type ActionInput, moveToBackup } from './action.ts';

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parse } from 'yaml';
 import * as z from 'zod';
-import { toolPath } from '../../../support/tools.ts';
+import { toolPath } from '../../../../support/tools.ts';
 import type { Recording } from './recording.ts';
 import type { Evaluation } from './score.ts';
 import {

@@ -1,10 +1,10 @@
 /** Watches a lab's real sidecars with Prometheus and Alertmanager, which run the shipped files unchanged. */
 import { join } from 'node:path';
-import { buildRuleFile } from '../../../../deploy/generate/prometheus/rules.ts';
-import { DEFAULT_SETTINGS } from '../../../../deploy/generate/prometheus/settings.ts';
-import { type Notification, startAlertmanager } from '../../../support/alertmanager.ts';
-import { type Prometheus, startPrometheus } from '../../../support/prometheus.ts';
-import { maintainTargetFile } from '../../../support/target-file.ts';
+import { buildRuleFile } from '../../../../../deploy/generate/prometheus/rules.ts';
+import { DEFAULT_SETTINGS } from '../../../../../deploy/generate/prometheus/settings.ts';
+import { type Notification, startAlertmanager } from '../../../../support/alertmanager.ts';
+import { type Prometheus, startPrometheus } from '../../../../support/prometheus.ts';
+import { maintainTargetFile } from '../../../../support/target-file.ts';
 import { getWorkspace } from '../../harness/workspace.ts';
 import { PROBE_PORTS } from '../sampler.ts';
 import type { Lab } from '../types.ts';

@@ -4,9 +4,9 @@
  */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { GROUP_WAIT_SECONDS } from '../../../deploy/paging/score.ts';
-import { eventually } from '../../../support/eventually.ts';
-import { assertWithin } from '../../../support/timing.ts';
+import { GROUP_WAIT_SECONDS } from '../../../../deploy/paging/score.ts';
+import { eventually } from '../../../../support/eventually.ts';
+import { assertWithin } from '../../../../support/timing.ts';
 import type { Sample } from '../score.ts';
 import type { Lab, ProbeName } from '../types.ts';
 import type { Recording, Scrape } from './recording.ts';

@@ -1,5 +1,5 @@
 /** Converts recorded scrapes to the input series of `promtool test rules`. This file does no I/O. */
-import { DEFAULT_SETTINGS } from '../../../../deploy/generate/prometheus/settings.ts';
+import { DEFAULT_SETTINGS } from '../../../../../deploy/generate/prometheus/settings.ts';
 import type { MemberScrapes, Recording, Scrape } from './recording.ts';
 
 /** The shipped PodMonitor scrapes at this interval, and the rules are evaluated equally often. */

@@ -1,6 +1,6 @@
 /** Reads what a person would see at the end of a fault. This file does no I/O. */
-import type { Report } from '../../../../src/model/report.ts';
-import { groupFindingsByCause } from '../../../../src/problems/finding-groups.ts';
+import type { Report } from '../../../../../src/common/model/report.ts';
+import { groupFindingsByCause } from '../../../../../src/common/problems/finding-groups.ts';
 import type { Scrape } from '../alerts/recording.ts';
 import type { Sample } from '../score.ts';
 import type { FaultKind } from './grades.ts';

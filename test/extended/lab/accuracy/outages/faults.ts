@@ -2,7 +2,7 @@
 
 import { readFile } from 'node:fs/promises';
 import { connect, type Socket } from 'node:net';
-import { run } from '../../../support/programs.ts';
+import { run } from '../../../../support/programs.ts';
 import type { Member } from '../../harness/members.ts';
 import { UIDS } from '../../harness/processes.ts';
 import type { Lab } from '../types.ts';

@@ -1,7 +1,7 @@
 /** The faults whose result shows only in the rules and the route. A real Prometheus and Alertmanager watch them. */
 import assert from 'node:assert/strict';
-import { eventually } from '../../../support/eventually.ts';
-import { assertWithin } from '../../../support/timing.ts';
+import { eventually } from '../../../../support/eventually.ts';
+import { assertWithin } from '../../../../support/timing.ts';
 import { crash } from '../../harness/faults.ts';
 import type { Member } from '../../harness/members.ts';
 import { type Monitoring, startMonitoring } from '../alerts/monitoring.ts';

@@ -1,7 +1,10 @@
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { encodeCommand, parseReplies } from '../../../../src/collectors/redis/resp.ts';
-import { openConnection } from '../../../../src/collectors/server/connection.ts';
+import {
+  encodeCommand,
+  parseReplies,
+} from '../../../../../src/systems/shared/redis/status/resp.ts';
+import { openConnection } from '../../../../../src/systems/shared/status/connection.ts';
 import { crash } from '../../harness/faults.ts';
 import { getMember, type Member } from '../../harness/members.ts';
 import { waitUntil } from '../../harness/system.ts';

@@ -8,9 +8,9 @@
  */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Report } from '../../../../src/model/report.ts';
-import type { FindingCode } from '../../../../src/problems/findings.ts';
-import type { OutageReason } from '../../../../src/problems/outage-reasons.ts';
+import type { Report } from '../../../../../src/common/model/report.ts';
+import type { FindingCode } from '../../../../../src/common/problems/findings.ts';
+import type { OutageReason } from '../../../../../src/common/problems/outage-reasons.ts';
 import { startPager } from '../alerts/pager.ts';
 import type { Lab, Scenario } from '../types.ts';
 

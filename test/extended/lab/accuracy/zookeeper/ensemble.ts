@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { eventually } from '../../../support/eventually.ts';
+import { eventually } from '../../../../support/eventually.ts';
 import type { Pod } from '../../harness/fabric.ts';
 import type { Member } from '../../harness/members.ts';
 import { disableSegmentationOffload } from '../../harness/network.ts';

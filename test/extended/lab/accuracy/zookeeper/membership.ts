@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { appendFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { eventually } from '../../../support/eventually.ts';
+import { eventually } from '../../../../support/eventually.ts';
 import type { Member } from '../../harness/members.ts';
 import type { Place } from '../../harness/system.ts';
 import { connectToMember } from '../../systems/zookeeper/client.ts';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { randomNumbers } from '../../../support/random.ts';
+import { randomNumbers } from '../../../../support/random.ts';
 import { filterPodTraffic } from '../../harness/network.ts';
 import { DEFAULT_WRITER } from '../../systems/zookeeper/client.ts';
 import { PORTS } from '../../systems/zookeeper/zookeeper.ts';

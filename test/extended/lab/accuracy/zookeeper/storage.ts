@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { run } from '../../../support/programs.ts';
+import { run } from '../../../../support/programs.ts';
 import type { Member } from '../../harness/members.ts';
 import { limitBandwidth } from '../../harness/network.ts';
 import { getWorkspace } from '../../harness/workspace.ts';

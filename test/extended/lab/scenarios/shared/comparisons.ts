@@ -4,11 +4,11 @@ import { spawn } from 'node:child_process';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import type { RepairState } from '../../../../src/problems/repair-state.ts';
-import { selectSteps } from '../../../../src/problems/select-steps.ts';
-import type { Step } from '../../../../src/problems/steps.ts';
-import { LOST, REMEDY_CATALOGUE } from '../../../problems/remedy-catalogue.ts';
-import { run, waitForExit } from '../../../support/programs.ts';
+import type { RepairState } from '../../../../../src/common/problems/repair-state.ts';
+import { selectSteps } from '../../../../../src/common/problems/select-steps.ts';
+import type { Step } from '../../../../../src/common/problems/steps.ts';
+import { LOST, REMEDY_CATALOGUE } from '../../../../common/problems/remedy-catalogue.ts';
+import { run, waitForExit } from '../../../../support/programs.ts';
 import { getWorkspace } from '../../harness/workspace.ts';
 
 /** Debian's package has the class of zkTxnLogToolkit.sh, but not the script. */

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { assertWithin } from '../../../support/timing.ts';
+import { assertWithin } from '../../../../support/timing.ts';
 import type { Agreement } from '../../harness/agreement.ts';
 import type { Ensemble } from '../../harness/ensemble.ts';
 import { waitForRegularHeartbeats } from '../../harness/ensemble.ts';

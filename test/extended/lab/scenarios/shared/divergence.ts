@@ -24,6 +24,6 @@ export function writeBurst(
 ): Promise<string> {
   const args = ['2181', pod.address, prefix, String(creates), String(updates)];
   return new Promise((resolve) =>
-    startInFabric(fabric, 'lab/harness/burst-writer.ts', args, resolve),
+    startInFabric(fabric, 'extended/lab/harness/burst-writer.ts', args, resolve),
   );
 }

@@ -1,8 +1,9 @@
-/** Stages the states of `test/life/table.ts` on real servers. */
+/** Stages the states of `test/extended/life/table.ts` on real servers. */
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Report } from '../../../../src/model/report.ts';
+import type { Report } from '../../../../../src/common/model/report.ts';
+import { eventually } from '../../../../support/eventually.ts';
 import {
   EXPORTER_PORT,
   listMistakes,
@@ -12,7 +13,6 @@ import {
   SECOND_SYSTEM,
   type State,
 } from '../../../life/table.ts';
-import { eventually } from '../../../support/eventually.ts';
 import { AGENT_PORT } from '../../harness/agent.ts';
 import { createEnsemble, startTogether } from '../../harness/ensemble.ts';
 import { getMember, type Member } from '../../harness/members.ts';

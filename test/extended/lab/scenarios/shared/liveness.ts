@@ -5,7 +5,7 @@ import {
   type AdvisedProbe,
   describeProbe,
   listAdvisedProbes,
-} from '../../../../src/cli/profiles/liveness-probes.ts';
+} from '../../../../../src/cli/inject/liveness-probes.ts';
 import { createFabric } from '../../harness/fabric.ts';
 import { createMembers, getMember, type Member } from '../../harness/members.ts';
 import { runInPod, type System, waitUntil } from '../../harness/system.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { createLogScanner } from '../../../../src/cli/logs/scanner.ts';
-import { PROFILES_WITH_LOGS } from '../../../../src/profiles/logs/index.ts';
-import { eventually } from '../../../support/eventually.ts';
+import { createLogScanner } from '../../../../../src/cli/diagnose/logs/scanner.ts';
+import { PROFILES_WITH_LOGS } from '../../../../../src/systems/logs.ts';
+import { eventually } from '../../../../support/eventually.ts';
 import type { Place } from '../../harness/system.ts';
 
 /** Waits until a server's log shows the error `code`, and returns the remedy that `explain` prints for it. */

@@ -1,7 +1,7 @@
 /** An ensemble whose sidecars know the members by their DNS names, as in a StatefulSet. */
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
-import { eventually } from '../../../support/eventually.ts';
+import { eventually } from '../../../../support/eventually.ts';
 import { createEnsemble, startTogether } from '../../harness/ensemble.ts';
 import type { Pod } from '../../harness/fabric.ts';
 import type { Member } from '../../harness/members.ts';

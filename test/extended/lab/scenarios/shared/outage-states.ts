@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { skipWithout, type Tool } from '../../../support/tools.ts';
+import { skipWithout, type Tool } from '../../../../support/tools.ts';
 import { measureAccuracy } from '../../accuracy/benchmark.ts';
 import { parseAccuracyOptions } from '../../accuracy/options.ts';
 import type { Writes } from '../../accuracy/outages/states.ts';

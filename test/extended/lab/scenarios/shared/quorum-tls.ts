@@ -1,9 +1,9 @@
 /** Runs the manual's migration to quorum TLS under writes, and measures the elections before and after it. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { eventually } from '../../../support/eventually.ts';
-import { buildTestProgramCommand, run } from '../../../support/programs.ts';
-import { assertWithin, TimingError } from '../../../support/timing.ts';
+import { eventually } from '../../../../support/eventually.ts';
+import { buildTestProgramCommand, run } from '../../../../support/programs.ts';
+import { assertWithin, TimingError } from '../../../../support/timing.ts';
 import type { Ensemble } from '../../harness/ensemble.ts';
 import { startInFabric } from '../../harness/fabric-program.ts';
 import type { Member } from '../../harness/members.ts';
@@ -14,7 +14,7 @@ import { createKeyStore } from '../../systems/zookeeper/quorum-security.ts';
 import { DEFAULT_SERVER_OPTIONS, prepareServer } from '../../systems/zookeeper/zookeeper.ts';
 import { waitForStopDecision } from './stop-decisions.ts';
 
-const PROGRAM = 'lab/systems/zookeeper/numbered-writes.ts';
+const PROGRAM = 'extended/lab/systems/zookeeper/numbered-writes.ts';
 const ROLLOUTS = [
   ['sslQuorum=false', 'portUnification=true'],
   ['sslQuorum=true', 'portUnification=true'],

@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
-import { waitForExit } from '../../../support/programs.ts';
+import { waitForExit } from '../../../../support/programs.ts';
 import { stageAgent } from '../../harness/agent.ts';
 import { serveStatefulSet } from '../../harness/kubectl-server.ts';
 import type { RedisEnsemble } from '../../systems/redis/with-password.ts';

@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { SERVER_TIMEOUT_MS } from '../../../../src/cli/inspection/collect/query-pod.ts';
-import { findHandoverProcedure } from '../../../../src/cli/rollout/handover/find-procedure.ts';
-import { redisCluster } from '../../../../src/profiles/redis-cluster.ts';
-import { redisSentinel } from '../../../../src/profiles/redis-sentinel.ts';
-import { eventually } from '../../../support/eventually.ts';
-import { run } from '../../../support/programs.ts';
+import { SERVER_TIMEOUT_MS } from '../../../../../src/cli/diagnose/collect/query-pod.ts';
+import { findHandoverProcedure } from '../../../../../src/cli/rollout/handover/find-procedure.ts';
+import { redisCluster } from '../../../../../src/systems/redis-cluster/profile.ts';
+import { redisSentinel } from '../../../../../src/systems/redis-sentinel/profile.ts';
+import { eventually } from '../../../../support/eventually.ts';
+import { run } from '../../../../support/programs.ts';
 import { PASSWORD } from '../../harness/credentials.ts';
 import {
   connect,

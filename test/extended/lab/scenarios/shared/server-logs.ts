@@ -4,7 +4,7 @@ import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { getField } from '../../../../src/util/pure/json-fields.ts';
+import { getField } from '../../../../../src/common/util/pure/json-fields.ts';
 import { AGENT_PORT, stageAgent, startAgent } from '../../harness/agent.ts';
 import { type Credentials, writeCredentials } from '../../harness/credentials.ts';
 import { createFabric } from '../../harness/fabric.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { TimingError } from '../../../support/timing.ts';
+import { TimingError } from '../../../../support/timing.ts';
 import type { Ensemble } from '../../harness/ensemble.ts';
 import { startInFabric } from '../../harness/fabric-program.ts';
 import { createEmptyOutcome, record } from '../../harness/results.ts';
@@ -29,7 +29,7 @@ export async function testClientStorm({
   const opened: string[] = [];
   const storm = startInFabric(
     ensemble.fabric,
-    'lab/harness/storm.ts',
+    'extended/lab/harness/storm.ts',
     [follower.pod.address, String(PORTS.client), String(STORM)],
     (line) => opened.push(line),
   );

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { eventually } from '../../../support/eventually.ts';
+import { eventually } from '../../../../support/eventually.ts';
 import { AGENT_PORT } from '../../harness/agent.ts';
 import { type Place, runInPod } from '../../harness/system.ts';
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { assertWithin, TimingError } from '../../../support/timing.ts';
+import { assertWithin, TimingError } from '../../../../support/timing.ts';
 import { BOTH_SOURCES } from '../../harness/both-sources.ts';
 import {
   type Ensemble,

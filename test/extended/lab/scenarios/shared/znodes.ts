@@ -1,5 +1,5 @@
-import { eventually } from '../../../support/eventually.ts';
-import { buildTestProgramCommand, run } from '../../../support/programs.ts';
+import { eventually } from '../../../../support/eventually.ts';
+import { buildTestProgramCommand, run } from '../../../../support/programs.ts';
 import type { Member } from '../../harness/members.ts';
 
 /** Repeats the requests until one session has completed them, because an election ends a session. */
@@ -9,7 +9,7 @@ function runClient(
   names: readonly string[],
 ): Promise<string> {
   const command = buildTestProgramCommand(
-    'lab/systems/zookeeper/numbered-writes.ts',
+    'extended/lab/systems/zookeeper/numbered-writes.ts',
     verb,
     pod.address,
   );

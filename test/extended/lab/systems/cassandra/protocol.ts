@@ -1,5 +1,8 @@
 /** Version 4 of Cassandra's native protocol, as far as the lab and the cluster tests need it. */
-import { type Connection, prefixLength } from '../../../../src/collectors/server/connection.ts';
+import {
+  type Connection,
+  prefixLength,
+} from '../../../../../src/systems/shared/status/connection.ts';
 
 const OPCODES = { error: 0, startup: 1, query: 7, authResponse: 15 };
 const HEADER_BYTES = 9;

@@ -1,6 +1,6 @@
 // Sends statements to one node, and prints the last four bytes of the last response as a number, such as a count.
 // It must run in the fabric's namespace. Usage: query.ts ADDRESS CONSISTENCY STATEMENT...
-import { openConnection } from '../../../../src/collectors/server/connection.ts';
+import { openConnection } from '../../../../../src/systems/shared/status/connection.ts';
 import { ADMIN_TIMEOUT_MS } from '../../harness/client.ts';
 import { CLIENT_PORT, sendQuery, startSession } from './protocol.ts';
 

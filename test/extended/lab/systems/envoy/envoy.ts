@@ -1,6 +1,6 @@
 import { chmod, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { run } from '../../../support/programs.ts';
+import { run } from '../../../../support/programs.ts';
 import { fetchPinnedFiles } from '../../harness/downloads.ts';
 import type { Pod } from '../../harness/fabric.ts';
 import { runDownload } from '../../harness/isolation.ts';

@@ -1,6 +1,6 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { run } from '../../../support/programs.ts';
+import { run } from '../../../../support/programs.ts';
 import { type Place, runInPod, type System, startInPod } from '../../harness/system.ts';
 
 /** Three MariaDB nodes. The first node to start bootstraps the cluster. */

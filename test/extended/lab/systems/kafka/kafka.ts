@@ -1,6 +1,6 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { run } from '../../../support/programs.ts';
+import { run } from '../../../../support/programs.ts';
 import { fetchPinnedJars } from '../../harness/jars.ts';
 import type { RunningProcess } from '../../harness/processes.ts';
 import { type Place, runInPod, type System, startInPod } from '../../harness/system.ts';

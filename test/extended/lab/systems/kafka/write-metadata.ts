@@ -3,9 +3,12 @@
  * broker setting many times, and prints `done` or the error.
  */
 import { readFileSync } from 'node:fs';
-import type { KafkaRequest } from '../../../../src/collectors/kafka/protocol.ts';
-import { encodeRequest, parseResponse } from '../../../../src/collectors/kafka/protocol.ts';
-import { openConnection } from '../../../../src/collectors/server/connection.ts';
+import type { KafkaRequest } from '../../../../../src/systems/kafka-kraft/status/protocol.ts';
+import {
+  encodeRequest,
+  parseResponse,
+} from '../../../../../src/systems/kafka-kraft/status/protocol.ts';
+import { openConnection } from '../../../../../src/systems/shared/status/connection.ts';
 
 const INCREMENTAL_ALTER_CONFIGS = 44;
 const VALUE_BYTES = 25_000;

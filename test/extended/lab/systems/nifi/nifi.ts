@@ -2,7 +2,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { run } from '../../../support/programs.ts';
+import { run } from '../../../../support/programs.ts';
 import type { Ensemble } from '../../harness/ensemble.ts';
 import { fetchPinnedJars } from '../../harness/jars.ts';
 import type { RunningProcess } from '../../harness/processes.ts';

@@ -1,9 +1,9 @@
 import { join } from 'node:path';
-import { resolveTestPath } from '../../../runner/parts.ts';
+import { resolveTestPath } from '../../../../runner/parts.ts';
 import { runDownload } from '../../harness/isolation.ts';
 
 /** The cluster tests pin the release of Prometheus 3 in this module. */
-const MODULE_FOLDER = resolveTestPath('cluster/node/build/prometheus');
+const MODULE_FOLDER = resolveTestPath('extended/cluster/node/build/prometheus');
 
 /** Builds Prometheus 3 into `folder`, without the cloud providers' service discovery. */
 export async function buildPrometheus3(folder: string): Promise<string> {

@@ -1,6 +1,6 @@
 import { chmod, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { eventually } from '../../../support/eventually.ts';
+import { eventually } from '../../../../support/eventually.ts';
 import type { Member } from '../../harness/members.ts';
 import { type RunningProcess, start, UIDS } from '../../harness/processes.ts';
 import { type Place, runInPod, type System } from '../../harness/system.ts';

@@ -3,8 +3,8 @@ import {
   getRedisErrorCode,
   parseReplies,
   type RedisReply,
-} from '../../../../src/collectors/redis/resp.ts';
-import type { Connection } from '../../../../src/collectors/server/connection.ts';
+} from '../../../../../src/systems/shared/redis/status/resp.ts';
+import type { Connection } from '../../../../../src/systems/shared/status/connection.ts';
 import { useConnection } from '../../harness/client.ts';
 import type { Place } from '../../harness/system.ts';
 

@@ -1,12 +1,12 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { freePort } from '../../../support/free-port.ts';
-import { startProgram } from '../../../support/programs.ts';
+import { freePort } from '../../../../support/free-port.ts';
+import { startProgram } from '../../../../support/programs.ts';
 import {
   type Configuration,
   createPrometheusClient,
   type Prometheus,
-} from '../../../support/prometheus.ts';
+} from '../../../../support/prometheus.ts';
 import { runDownload } from '../../harness/isolation.ts';
 
 const READY_MS = 60_000;

@@ -1,6 +1,6 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { run } from '../../../support/programs.ts';
+import { run } from '../../../../support/programs.ts';
 import { getWorkspace } from '../../harness/workspace.ts';
 
 /** Creates a key store that trusts only its own certificate, and returns the lines for zoo.cfg. */

@@ -1,8 +1,8 @@
 /** Runs the stand-in for ztunnel in a pod. */
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { eventually } from '../../../support/eventually.ts';
-import { buildTestProgramArguments, run } from '../../../support/programs.ts';
+import { eventually } from '../../../../support/eventually.ts';
+import { buildTestProgramArguments, run } from '../../../../support/programs.ts';
 import type { Pod } from '../../harness/fabric.ts';
 import { type RunningProcess, start } from '../../harness/processes.ts';
 import type { Place } from '../../harness/system.ts';
@@ -29,7 +29,7 @@ export async function startZtunnelStandIn(directory: string, pod: Pod): Promise<
     logFile: join(directory, LOG_FILE),
     command: [
       process.execPath,
-      ...buildTestProgramArguments('lab/systems/ztunnel/stand-in.ts'),
+      ...buildTestProgramArguments('extended/lab/systems/ztunnel/stand-in.ts'),
       join(directory, POLICY_FILE),
     ],
   });

@@ -1,7 +1,7 @@
 import { copyFile, mkdir, symlink, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { run } from '../../../../support/programs.ts';
+import { run } from '../../../../../support/programs.ts';
 import { type Credentials, PASSWORD } from '../../../harness/credentials.ts';
 import { type Place, runInPod, type System, startInPod } from '../../../harness/system.ts';
 import { getWorkspace } from '../../../harness/workspace.ts';

@@ -2,7 +2,7 @@ import { cp, readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { hash } from 'bcryptjs';
 import { stringify } from 'yaml';
-import { run } from '../../../../support/programs.ts';
+import { run } from '../../../../../support/programs.ts';
 import { type Credentials, PASSWORD } from '../../../harness/credentials.ts';
 import { fetchPinnedJars } from '../../../harness/jars.ts';
 import type { Place, System } from '../../../harness/system.ts';
