@@ -6,6 +6,7 @@ import {
 } from './agent/config/invocation.ts';
 import { escapeControlCharacters, replaceControlCharacters } from './common/util/terminal.ts';
 import { chooseLineWidth } from './common/util/text-layout.ts';
+import { PROFILES } from './systems/index.ts';
 
 /** The output streams, signals and file access that commands use. Tests pass in fakes. */
 interface ProgramIo extends Omit<CliArgsAndEnvironment, 'argv' | 'environment'> {
@@ -106,7 +107,7 @@ async function renderStaticOutput(
     case 'profiles': {
       const { formatProfilesTable, formatProfileYaml } = await import('./cli/profiles/profiles.ts');
       if (invocation.show !== null) return formatProfileYaml(invocation.show);
-      return formatProfilesTable((await import('./systems/index.ts')).PROFILES.values(), width);
+      return formatProfilesTable(PROFILES.values(), width);
     }
     case 'schema':
       return `${JSON.stringify(await loadSchema(invocation.of), null, 2)}\n`;

@@ -2,89 +2,66 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
 import { test } from 'node:test';
+import { PROFILES } from '../src/systems/index.ts';
 
 const SOURCES = join(import.meta.dirname, '../src');
 
+const MODEL = ['common/util/pure', 'common/problems', 'common/model'];
+
 /**
- * What each part of `src` may import besides itself, in the order in which data goes: a part knows
- * only what stands above it.
+ * What each part of `src` may import besides itself. The parts follow the data, and each may import only parts
+ * above it. A name such as `agent` stands for all parts in that folder.
  */
 const MAY_IMPORT = new Map<string, readonly string[]>([
-  ['util/pure', []],
-  ['problems', ['util/pure']],
-  ['model', ['util/pure', 'problems']],
-  ['util', ['util/pure']],
-  ['profiles', ['model']],
-  ['config', ['model', 'util', 'profiles']],
-  ['sockets', ['model', 'util']],
-  ['links', ['model']],
-  ['collectors', ['model', 'util', 'profiles', 'config', 'sockets']],
-  ['quorum', ['model', 'links']],
-  ['report', ['model', 'links', 'quorum']],
-  ['agent', ['model', 'sockets', 'links', 'collectors', 'quorum', 'report']],
-  ['http', ['model', 'util', 'quorum', 'report']],
-  ['cli/problems', ['model', 'report']],
-  ['cli/profiles', ['model', 'profiles']],
-  ['cli/kubernetes', ['model', 'util', 'profiles', 'collectors', 'cli/profiles']],
-  ['cli/logs', ['model', 'util', 'profiles', 'cli/profiles', 'cli/kubernetes']],
-  ['cli/listings', ['model', 'util', 'config', 'sockets', 'links', 'agent']],
-  ['cli/manifests', ['model', 'profiles', 'config', 'report', 'cli/profiles', 'cli/kubernetes']],
+  ['common/util/pure', []],
+  ['common/problems', ['common/util/pure']],
+  ['common/model', ['common/util/pure', 'common/problems']],
+  ['common/package-root.ts', []],
+  ['common/util', ['common/util/pure', 'common/package-root.ts']],
+  ['common/input', MODEL],
+  ['common/io', [...MODEL, 'common/util']],
+  ['systems', ['common']],
+  ['agent/config', ['common', 'systems']],
+  ['agent/sockets', ['common']],
+  ['agent/connections', MODEL],
+  ['agent/evidence', ['common', 'systems', 'agent/config', 'agent/sockets']],
+  ['agent/quorum', [...MODEL, 'agent/connections']],
+  ['agent/report', [...MODEL, 'agent/connections', 'agent/quorum']],
   [
-    'cli/inspection',
+    'agent/loop',
     [
-      'model',
-      'util',
-      'profiles',
-      'config',
-      'sockets',
-      'links',
-      'collectors',
-      'quorum',
-      'report',
-      'agent',
-      'cli/problems',
-      'cli/profiles',
-      'cli/kubernetes',
-      'cli/logs',
+      'common',
+      'systems',
+      'agent/config',
+      'agent/sockets',
+      'agent/connections',
+      'agent/evidence',
+      'agent/quorum',
+      'agent/report',
     ],
   ],
+  ['agent/http', ['common']],
+  ['hold', ['common', 'agent']],
+  ['page', ['common', 'agent']],
+  ['serve', ['common', 'systems', 'agent', 'hold', 'page']],
+  ['cli/shared', ['common', 'systems', 'agent/quorum']],
+  ['cli/kubectl', ['common', 'systems', 'agent/evidence', 'cli/shared']],
+  ['cli/scan', ['common', 'systems', 'agent', 'cli/shared']],
+  [
+    'cli/inject',
+    ['common', 'systems', 'agent/config', 'agent/report', 'cli/shared', 'cli/kubectl'],
+  ],
+  ['cli/diagnose', ['common', 'systems', 'agent', 'hold', 'cli/shared', 'cli/kubectl']],
   [
     'cli/rollout',
-    [
-      'model',
-      'util',
-      'profiles',
-      'config',
-      'links',
-      'collectors',
-      'quorum',
-      'cli/problems',
-      'cli/profiles',
-      'cli/kubernetes',
-      'cli/inspection',
-    ],
+    ['common', 'systems', 'agent', 'hold', 'cli/shared', 'cli/kubectl', 'cli/diagnose'],
   ],
-  [
-    'commands',
-    [
-      'model',
-      'util',
-      'profiles',
-      'config',
-      'sockets',
-      'collectors',
-      'quorum',
-      'report',
-      'agent',
-      'http',
-      'cli/problems',
-      'cli/listings',
-      'cli/manifests',
-      'cli/inspection',
-      'cli/rollout',
-    ],
-  ],
-  ['main.ts', ['commands']],
+  ['cli/explain', ['common', 'systems', 'agent', 'page']],
+  ['cli/profiles', ['common', 'systems']],
+  ['cli/help', ['common', 'systems', 'agent/config']],
+  ['dispatch.ts', ['common', 'systems', 'agent/config', 'serve', 'cli']],
+  ['process.ts', ['common', 'dispatch.ts']],
+  ['main.ts', ['process.ts']],
   ['kubectl-quorum.ts', ['main.ts']],
 ]);
 
@@ -97,7 +74,6 @@ const QUORUM_ORDER = [
   'connections',
   'local',
   'ensemble',
-  'stop',
   'readiness',
   'evaluation.ts',
   'outage-timer.ts',
@@ -107,8 +83,10 @@ const QUORUM_ORDER = [
   'evaluate.ts',
 ];
 
-/** The folders and top-level files of `inspection`. Each may import only those that precede it. */
-const INSPECTION_ORDER = [
+/** The folders and top-level files of `diagnose`. Each may import only those that precede it. */
+const DIAGNOSE_ORDER = [
+  'problems',
+  'logs',
   'request.ts',
   'collect',
   'checks',
@@ -117,20 +95,21 @@ const INSPECTION_ORDER = [
   'explain-log.ts',
   'logs-and-events.ts',
   'inspect.ts',
+  'cluster-arguments.ts',
+  'arguments.ts',
+  'format.ts',
+  'diagnose.ts',
 ];
 
-/** What is imported from outside by the parts that only compute. */
-const PURE = new Map<string, readonly string[]>([
-  ['util/pure', []],
-  ['problems', []],
-  ['model', ['zod']],
-  ['profiles', []],
-  ['links', []],
-  ['quorum', []],
-  ['report', []],
-  ['cli/problems', []],
-  ['cli/profiles', []],
-]);
+/** The files that only compute. Of a system, that is everything except the code that reads from or changes its server. */
+const PURE = [
+  /^common\/(?:util\/pure|problems|model)\//,
+  /^systems\/(?!.*(?:status\/|members\/|failover))|^systems\/redis-sentinel\/failover\/timeouts/,
+  /^agent\/(?:connections|quorum|report)\//,
+  /^hold\/checks\//,
+  /^cli\/diagnose\/problems\//,
+  /^cli\/shared\/(?:containers|from-settings|status-access)/,
+];
 
 interface Source {
   /** Below `src`. */
@@ -180,12 +159,12 @@ function importsIn(path: string, text: string): Import[] {
   });
 }
 
-/** Returns the top-level folder or file. `util/pure` and each folder in `cli` are parts of their own. */
+/** Returns the top-level folder or file. In `common`, `agent` and `cli`, each folder is a part of its own. */
 function partOf(path: string): string {
-  return /^(?:cli\/|util\/(?=pure\/))?[^/]+/.exec(path)?.[0] ?? '';
+  return /^(?:common\/util\/(?=pure\/)|(?:common|agent|cli)\/)?[^/]+/.exec(path)?.[0] ?? '';
 }
 
-/** Returns the folder or file directly below the part, such as `local` for `quorum/local/a.ts`. */
+/** Returns the folder or file directly below the part, such as `local` for `agent/quorum/local/a.ts`. */
 function getGroup(path: string): string {
   return path.slice(partOf(path).length).split('/')[1] ?? '';
 }
@@ -209,15 +188,16 @@ function listImportsBetweenGroups(part: string) {
 test('the import table covers every source folder and is ordered by layer', () => {
   const order = [...MAY_IMPORT.keys()];
   assert.deepEqual(new Set(sources.map(({ part }) => part)), new Set(order));
-  for (const [part, others] of MAY_IMPORT) {
-    for (const other of others) assert.ok(order.indexOf(other) < order.indexOf(part), part);
-  }
+  for (const [index, part] of order.entries())
+    assert.deepEqual(
+      order.slice(index).filter((other) => mayImport(part, other)),
+      [],
+      part,
+    );
 });
 
-/** A part that may import the model may also import what the model is built on. */
 function mayImport(part: string, other: string): boolean {
-  const allowed = MAY_IMPORT.get(part) ?? [];
-  return allowed.includes(other) || (allowed.includes('model') && mayImport('model', other));
+  return (MAY_IMPORT.get(part) ?? []).some((name) => [other, other.split('/')[0]].includes(name));
 }
 
 test('imports go one way', () => {
@@ -233,8 +213,8 @@ test('imports go one way', () => {
 });
 
 for (const [part, order] of [
-  ['quorum', QUORUM_ORDER],
-  ['cli/inspection', INSPECTION_ORDER],
+  ['agent/quorum', QUORUM_ORDER],
+  ['cli/diagnose', DIAGNOSE_ORDER],
 ] as const) {
   test(`imports within ${part} go one way`, () => {
     const groups = sources
@@ -248,17 +228,20 @@ for (const [part, order] of [
   });
 }
 
-test('only the commands import from cli', () => {
-  const importers = sources
-    .filter(({ imports }) => imports.some(({ from }) => from.startsWith('cli/')))
-    .map(({ path }) => path.split('/')[0]);
-  assert.deepEqual(new Set(importers), new Set(['cli', 'commands']));
-});
+/** These systems speak the protocol of another one. */
+const RELATED_SYSTEMS = new Map([
+  ['clickhouse-keeper', 'zookeeper'],
+  ['opensearch', 'elasticsearch'],
+]);
 
-test('commands share code only through commands/shared', () => {
-  const dispatchers = ['process.ts', 'dispatch.ts'];
-  const violations = listImportsBetweenGroups('commands')
-    .filter(({ importer, imported }) => !dispatchers.includes(importer) && imported !== 'shared')
+test('each system has one folder, which only the three indexes join to the others', () => {
+  const groups = sources.filter(({ part }) => part === 'systems').map(({ path }) => getGroup(path));
+  const indexes = ['index.ts', 'logs.ts', 'cli.ts'];
+  assert.deepEqual(new Set(groups), new Set([...indexes, 'shared', ...PROFILES.keys()]));
+  for (const [folder, { name }] of PROFILES) assert.equal(name, folder);
+  const violations = listImportsBetweenGroups('systems')
+    .filter(({ importer, imported }) => !indexes.includes(importer) && imported !== 'shared')
+    .filter(({ importer, imported }) => RELATED_SYSTEMS.get(importer) !== imported)
     .map(({ description }) => description);
   assert.deepEqual(violations, []);
 });
@@ -296,11 +279,11 @@ test('the dashboards may import the rules, but the rules import no other generat
 });
 
 test('the core uses no files, network, clock or timers', () => {
-  for (const { path, part, imports, text } of sources) {
-    const allowed = PURE.get(part);
-    if (allowed === undefined) continue;
+  const isPure = (path: string) => PURE.some((pattern) => pattern.test(path));
+  for (const { path, part, imports, text } of sources.filter((source) => isPure(source.path))) {
     for (const { from, isPackage } of imports) {
-      if (isPackage) assert.ok(allowed.includes(from), `${path} imports ${from}`);
+      const isAllowed = isPackage ? from === 'zod' && part === 'common/model' : isPure(from);
+      assert.ok(isAllowed, `${path} imports ${from}`);
     }
     const edge = /\b(?:Date\.now|new Date\(\)|performance\.|set(?:Timeout|Interval)|process\.\w)/;
     assert.doesNotMatch(text, edge, path);
@@ -310,20 +293,20 @@ test('the core uses no files, network, clock or timers', () => {
 /** Lists the files that the sidecar can load, without following the `import()` of a file in `unused`. */
 function listSidecarFiles(unused: readonly string[] = []): string[] {
   const byPath = new Map(sources.map((source) => [source.path, source]));
-  const loaded = new Set(['commands/process.ts', 'commands/serve/serve.ts']);
+  const loaded = new Set(['process.ts', 'serve/serve.ts']);
   for (const path of loaded) {
     for (const { from, kind } of byPath.get(path)?.imports ?? []) {
-      const isOtherCommand = path === 'commands/dispatch.ts' && kind === 'when-needed';
+      const isOtherCommand = path === 'dispatch.ts' && kind === 'when-needed';
       const isUnused = kind === 'when-needed' && unused.includes(from);
       if (kind !== 'type' && !isOtherCommand && !isUnused) loaded.add(from);
     }
   }
-  assert.ok(loaded.has('sockets/proc.ts') && loaded.has('config/options.ts'));
+  assert.ok(loaded.has('agent/sockets/proc.ts') && loaded.has('agent/config/options.ts'));
   return [...loaded];
 }
 
-test('the sidecar loads neither the other commands nor their engines', () => {
-  const forbidden = /^cli\/|^commands\/(?!serve\/|shared\/|process\.ts|dispatch\.ts)/;
+test('the sidecar loads no code of the CLI', () => {
+  const forbidden = /^cli\/|^systems\/(?:.*\/)?(?:cli|operators|failover)\b/;
   assert.deepEqual(
     listSidecarFiles().filter((path) => forbidden.test(path)),
     [],
@@ -331,24 +314,25 @@ test('the sidecar loads neither the other commands nor their engines', () => {
 });
 
 test('the sidecar loads the log signatures only for a request to /runbook', () => {
-  const isAboutLogs = (path: string) => path.startsWith('profiles/logs/');
+  const isAboutLogs = (path: string) => /^systems\/(?:.*\/)?logs?\b/.test(path);
   assert.ok(listSidecarFiles().some(isAboutLogs));
-  assert.deepEqual(listSidecarFiles(['profiles/logs/index.ts']).filter(isAboutLogs), []);
+  assert.deepEqual(listSidecarFiles(['systems/logs.ts']).filter(isAboutLogs), []);
   const loaders = sources.filter(({ imports }) =>
     imports.some(({ from, kind }) => isAboutLogs(from) && kind === 'when-needed'),
   );
   assert.deepEqual(
     loaders.map(({ path }) => path),
-    ['commands/serve/listeners.ts'],
+    ['serve/listeners.ts'],
   );
 });
 
-test('only the handover of rollout names a command that changes a server', () => {
+test('only the failovers name a command that changes a server', () => {
   const changing = /'(?:FAILOVER|REPLICAOF|SLAVEOF|PAUSE|UNPAUSE|KILL|REWRITE)'/;
   const folders = sources
     .filter(({ text }) => changing.test(text))
     .map(({ path }) => dirname(path));
-  assert.deepEqual(new Set(folders), new Set(['cli/rollout/handover/redis']));
+  assert.ok(folders.length > 0);
+  for (const folder of folders) assert.match(folder, /^systems\/.*\/failover$/);
 });
 
 test('child processes, threads and native libraries are each used in only one file', () => {
@@ -358,13 +342,11 @@ test('child processes, threads and native libraries are each used in only one fi
         imports.some(({ from, isPackage }) => isPackage && pattern.test(from)),
       )
       .map(({ path }) => path);
-  assert.deepEqual(importing(/^(?:node:)?(?:child_process|cluster)$/), [
-    'cli/kubernetes/kubectl.ts',
-  ]);
+  assert.deepEqual(importing(/^(?:node:)?(?:child_process|cluster)$/), ['cli/kubectl/kubectl.ts']);
   // The one thread, which checks passwords where there are any.
-  assert.deepEqual(importing(/^(?:node:)?worker_threads$/), ['http/auth/passwords.ts']);
-  assert.deepEqual(importing(/^systeminformation/), ['collectors/node-load.ts']);
-  assert.deepEqual(importing(/^koffi/), ['sockets/netlink.ts']);
+  assert.deepEqual(importing(/^(?:node:)?worker_threads$/), ['agent/http/auth/passwords.ts']);
+  assert.deepEqual(importing(/^systeminformation/), ['agent/evidence/node-load.ts']);
+  assert.deepEqual(importing(/^koffi/), ['agent/sockets/netlink.ts']);
 });
 
 test('node:http is required rather than imported, because an import also loads undici', () => {
@@ -380,6 +362,6 @@ test('node:http is required rather than imported, because an import also loads u
   );
   assert.deepEqual(
     requiring.map(({ path }) => path),
-    ['util/node-http.ts'],
+    ['common/util/node-http.ts'],
   );
 });

@@ -16,10 +16,6 @@ interface Allowed {
   readonly because: string;
 }
 
-const ADAPTER: Allowed = {
-  terms: /^(?:srvr|zoo\.cfg|server\.n|leaderserves|zookeeper|clickhouse|synclimit|ticktime)$/,
-  because: 'reads what one system alone writes: its answer to srvr, its members file, its settings',
-};
 const CONTRACT: Allowed = {
   terms: /^(?:srvr|leaderserves|zoo\.cfg|server\.n)$/,
   because: 'names an option, a value of --ask, a field of the report, or a file that users give',
@@ -38,30 +34,20 @@ const PROTOCOLS: Allowed = {
   because: 'lists or implements the status protocols',
 };
 
-const KAFKA: Allowed = {
-  terms: /^(?:kafka|kraft|srvr)$/,
-  because: "implements Kafka's status protocol",
-};
-
 const MESH: Allowed = {
   terms: /^consul$/,
   because: 'names a service mesh, which has the name of a system',
 };
 
-/** Files and folders (with a `/` at the end) below `src`, besides `profiles/` and `cli/profiles/`. */
+/** Files and folders (with a `/` at the end) below `src`, besides `systems/`. */
 const ALLOWED = new Map<string, Allowed>([
-  ['systems/zookeeper/status/', ADAPTER],
   ['common/model/status-query-schema.ts', PROTOCOLS],
   ['agent/evidence/server/', PROTOCOLS],
-  ['systems/shared/redis/status/', PROTOCOLS],
-  ['cli/rollout/handover/', { terms: /^redis$/, because: 'implements the failovers of Redis' }],
-  ['systems/kafka-kraft/status/', KAFKA],
-  [
-    'systems/cassandra/status/',
-    { terms: /^(?:cassandra|srvr)$/, because: "implements Cassandra's protocol" },
-  ],
+  ['cli/rollout/handover/find-procedure.ts', PROTOCOLS],
   ['agent/connections/mesh.ts', MESH],
   ['common/model/link.ts', MESH],
+  ['cli/shared/containers.ts', MESH],
+  ['common/input/', CONTRACT],
   ['agent/config/', CONTRACT],
   ['common/model/', CONTRACT],
   ['common/problems/', CONTRACT],
@@ -70,8 +56,7 @@ const ALLOWED = new Map<string, Allowed>([
   ['page/sections/quorum.ts', ASKED],
   ['agent/quorum/', ASKED],
   ['agent/report/', ASKED],
-  ['cli/diagnose/', ASKED],
-  ['cli/inject/', ASKED],
+  ['serve/', ASKED],
   ['cli/', ASKED],
   ['cli/scan/listings/endpoint.ts', POSTED],
   ['cli/scan/listings/host-names.ts', POSTED],
@@ -86,10 +71,10 @@ function allowedIn(path: string, term: string): boolean {
 }
 
 const files = readdirSync(SOURCES, { recursive: true, encoding: 'utf8' }).filter(
-  (path) => /\.(?:ts|js)$/.test(path) && !/^(?:cli\/)?profiles\//.test(path),
+  (path) => /\.(?:ts|js)$/.test(path) && !path.startsWith('systems/'),
 );
 
-test('only profiles and protocol adapters name a system', () => {
+test('only `systems` and the lists of protocols name a system', () => {
   assert.ok(files.length > 100);
   const named = files.flatMap((path) =>
     readFileSync(join(SOURCES, path), 'utf8')

@@ -1,7 +1,8 @@
 import type { MemberReport, QueryResults } from '../common/model/evidence.ts';
 import type { Report } from '../common/model/report.ts';
+import { SETTLE_MS } from '../common/model/stop-checks.ts';
 import type { VoterState } from '../common/model/vocabulary.ts';
-import { MEMORY_MS, SETTLE_MS } from './checks/stop-facts.ts';
+import { MEMORY_MS } from './checks/stop-facts.ts';
 
 export interface TrackerDependencies {
   readonly onReport: (listener: (report: Report) => void) => unknown;

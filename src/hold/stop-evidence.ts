@@ -1,4 +1,6 @@
 /** Converts what the sidecar has observed to the evidence from which the stop facts are built. */
+
+import { checkProxyConfiguration } from '../agent/connections/proxy-configuration.ts';
 import { getStopRequirements } from '../agent/evidence/server/stop-requirements.ts';
 import type { EnsembleFacts } from '../agent/quorum/ensemble/quorum-model.ts';
 import { combineCoordinatorHeartbeats } from '../agent/quorum/local/coordinator-heartbeats.ts';
@@ -10,7 +12,6 @@ import { isReadable, type ServerStatus } from '../common/model/server-status.ts'
 import { failCheck, leaveCheckUnknown } from '../common/model/stop-checks.ts';
 import { getTestedPort } from '../common/model/test-connection.ts';
 import type { DataPresence } from './checks/client-data.ts';
-import { checkProxyConfiguration } from './checks/mesh-check.ts';
 import { type MemberEvidence, NO_EVIDENCE, type StopEvidence } from './checks/stop-facts.ts';
 import { type ComparisonHistory, compareData } from './data-comparison.ts';
 

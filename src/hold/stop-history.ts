@@ -4,8 +4,8 @@ import { MAX_READING_AGE_MS } from '../common/model/data-readings.ts';
 import type { MemberReport, PeerResponse } from '../common/model/evidence.ts';
 import { getQuorumPort, type Profile } from '../common/model/profile.ts';
 import type { Report } from '../common/model/report.ts';
+import { SETTLE_MS } from '../common/model/stop-checks.ts';
 import { isLeaderOrLearner } from '../common/model/vocabulary.ts';
-import { SETTLE_MS } from './checks/stop-facts.ts';
 import type { ComparisonHistory } from './data-comparison.ts';
 import { listPeerReports, type TrackerDependencies } from './rejoined-voters.ts';
 

@@ -1,6 +1,7 @@
 import type { ShutdownRequestStatus } from '../common/model/report.ts';
 import type { StopAnswer } from '../common/model/stop-checks.ts';
-import { MEMORY_MS, SETTLE_MS } from './checks/stop-facts.ts';
+import { SETTLE_MS } from '../common/model/stop-checks.ts';
+import { MEMORY_MS } from './checks/stop-facts.ts';
 import { createStopDecider, type StopDeciderDependencies } from './stop-decider.ts';
 
 /**

@@ -14,6 +14,8 @@ import type { HealthTransitionHistory } from '../agent/loop/transitions.ts';
 import { listCheckNames } from '../agent/report/checks.ts';
 import { buildEnsembleStatusDocument } from '../common/model/ensemble.ts';
 import { readPackageVersion } from '../common/util/version.ts';
+import type { StopRequestHandler } from '../hold/stop-allowed.ts';
+import { createStopAllowedHandler } from '../hold/stop-allowed.ts';
 import {
   combineLatestMemberReports,
   createStatusPageDataProvider,
@@ -79,16 +81,17 @@ export async function openHttpListeners(
 }
 
 interface AppDependencies
-  extends Pick<SidecarHttpAppOptions, 'stops' | 'authenticate' | 'logLinesDropped' | 'onError'>,
+  extends Pick<SidecarHttpAppOptions, 'authenticate' | 'logLinesDropped' | 'onError'>,
     Pick<StatusPageDependencies, 'profile' | 'runbookUrl' | 'probePort' | 'stopSignal'> {
   readonly agent: Agent;
+  readonly stops: StopRequestHandler;
   readonly history: HealthTransitionHistory;
   readonly podContext: Pick<Collectors, 'getQueryResults' | 'listOtherMembers' | 'listObservers'>;
 }
 
 /** Creates the request handlers for the main listener and the health listener. */
 export function createHttpHandlers(sources: AppDependencies): Apps {
-  const { agent, history, podContext, profile, stopSignal } = sources;
+  const { agent, history, podContext, profile, stops, stopSignal } = sources;
   const { getQueryResults, listObservers } = podContext;
   const { transitions, onTransition } = history;
   const viewSources = {
@@ -114,6 +117,7 @@ export function createHttpHandlers(sources: AppDependencies): Apps {
     app: createSidecarHttpApp(agent, {
       ...sources,
       watched,
+      stopAllowed: createStopAllowedHandler(stops),
       build: { version: readPackageVersion(), node: process.version },
       ensembleApi: Router().use(
         createEnsembleApiRouter({ transitions, onTransition, stopSignal, ensemble }),
@@ -134,7 +138,11 @@ export function createHttpHandlers(sources: AppDependencies): Apps {
         }),
       ),
     }),
-    healthApp: createHealthApp(agent, { ...sources, watched }),
+    healthApp: createHealthApp(agent, {
+      ...sources,
+      watched,
+      stopAllowed: createStopAllowedHandler(stops),
+    }),
   };
 }
 

@@ -1,4 +1,5 @@
 /** Follows the listening ports and the server's answers, which identify the system that the pod runs. */
+
 import { isDeepStrictEqual } from 'node:util';
 import type { Listener } from '../agent/config/listening-ports.ts';
 import {
@@ -8,9 +9,9 @@ import {
   recognizeSystem,
 } from '../agent/loop/recognize-system.ts';
 import type { Profile } from '../common/model/profile.ts';
+import { formatPorts, overridePorts, type PortOverride } from '../common/model/profile.ts';
 import { isReadable, type ServerStatus } from '../common/model/server-status.ts';
 import type { SystemRecognition } from '../common/model/settings.ts';
-import { formatPorts, overridePorts, type PortOverride } from '../systems/index.ts';
 
 interface TrackerActions {
   readonly warn: (reason: string) => void;

@@ -1,90 +1,58 @@
-import {
-  listConfigurablePorts,
-  OBSERVER_RELAY_PORT_ROLE,
-  type Profile,
-} from '../common/model/profile.ts';
-import { cassandra } from './cassandra/profile.ts';
-import { clickhouseKeeper } from './clickhouse-keeper/profile.ts';
-import { consul } from './consul/profile.ts';
-import { elasticsearch } from './elasticsearch/profile.ts';
-import { etcd } from './etcd/profile.ts';
-import { galera } from './galera/profile.ts';
-import { hazelcast } from './hazelcast/profile.ts';
-import { kafkaKraft } from './kafka-kraft/profile.ts';
-import { nats } from './nats/profile.ts';
-import { nifi } from './nifi/profile.ts';
-import { opensearch } from './opensearch/profile.ts';
-import { rabbitmq } from './rabbitmq/profile.ts';
-import { redisCluster } from './redis-cluster/profile.ts';
-import { redisSentinel } from './redis-sentinel/profile.ts';
-import { vault } from './vault/profile.ts';
-import { zookeeper } from './zookeeper/profile.ts';
+/** Lists the built-in systems. `logs.ts` and `cli.ts` list the parts that the sidecar does not load. */
 
-export const DEFAULT_PROFILE = zookeeper.name;
+import type { Profile } from '../common/model/profile.ts';
+import { CASSANDRA_SIDECAR } from './cassandra/profile.ts';
+import { CLICKHOUSE_KEEPER_SIDECAR } from './clickhouse-keeper/profile.ts';
+import { CONSUL_SIDECAR } from './consul/profile.ts';
+import { ELASTICSEARCH_SIDECAR } from './elasticsearch/profile.ts';
+import { ETCD_SIDECAR } from './etcd/profile.ts';
+import { GALERA_SIDECAR } from './galera/profile.ts';
+import { HAZELCAST_SIDECAR } from './hazelcast/profile.ts';
+import { KAFKA_KRAFT_SIDECAR } from './kafka-kraft/profile.ts';
+import { NATS_SIDECAR } from './nats/profile.ts';
+import { NIFI_SIDECAR } from './nifi/profile.ts';
+import { OPENSEARCH_SIDECAR } from './opensearch/profile.ts';
+import { RABBITMQ_SIDECAR } from './rabbitmq/profile.ts';
+import { REDIS_CLUSTER_SIDECAR } from './redis-cluster/profile.ts';
+import { REDIS_SENTINEL_SIDECAR } from './redis-sentinel/profile.ts';
+import type { System } from './shared/system.ts';
+import { VAULT_SIDECAR } from './vault/profile.ts';
+import { ZOOKEEPER_SIDECAR } from './zookeeper/profile.ts';
 
-const SYSTEMS: readonly Profile[] = [
-  zookeeper,
-  cassandra,
-  clickhouseKeeper,
-  consul,
-  elasticsearch,
-  etcd,
-  galera,
-  hazelcast,
-  kafkaKraft,
-  nats,
-  nifi,
-  opensearch,
-  rabbitmq,
-  redisCluster,
-  redisSentinel,
-  vault,
-];
+const SIDECAR_PARTS = {
+  zookeeper: ZOOKEEPER_SIDECAR,
+  cassandra: CASSANDRA_SIDECAR,
+  'clickhouse-keeper': CLICKHOUSE_KEEPER_SIDECAR,
+  consul: CONSUL_SIDECAR,
+  elasticsearch: ELASTICSEARCH_SIDECAR,
+  etcd: ETCD_SIDECAR,
+  galera: GALERA_SIDECAR,
+  hazelcast: HAZELCAST_SIDECAR,
+  'kafka-kraft': KAFKA_KRAFT_SIDECAR,
+  nats: NATS_SIDECAR,
+  nifi: NIFI_SIDECAR,
+  opensearch: OPENSEARCH_SIDECAR,
+  rabbitmq: RABBITMQ_SIDECAR,
+  'redis-cluster': REDIS_CLUSTER_SIDECAR,
+  'redis-sentinel': REDIS_SENTINEL_SIDECAR,
+  vault: VAULT_SIDECAR,
+};
 
-/**
- * The built-in profiles by name. A profile describes the ports and the quorum rule of one clustered
- * system. These profiles lack their `logs`, which `logs/index.ts` adds.
- */
-export const PROFILES: ReadonlyMap<string, Profile> = new Map(
-  SYSTEMS.map((profile) => [profile.name, profile]),
+/** The name of a built-in system, of its profile and of its folder. */
+export type SystemName = keyof typeof SIDECAR_PARTS;
+
+export const SYSTEMS: ReadonlyMap<string, System['sidecar']> = new Map(
+  Object.entries(SIDECAR_PARTS),
 );
 
-/**
- * Port numbers that replace a system's defaults, keyed by the port's purpose (role), such as
- * `client`.
- */
-export type PortOverride = ReadonlyMap<string, readonly number[]>;
+/** The built-in profiles by name. They lack their `logs`, which `logs.ts` adds. */
+export const PROFILES: ReadonlyMap<string, Profile> = new Map(
+  [...SYSTEMS].map(([name, { profile }]) => [name, profile]),
+);
 
-/** Formats ports as a value for `--ports`. Returns null if there are none. */
-export function formatPorts(ports: PortOverride): string | null {
-  const text = [...ports].map(([role, numbers]) => `${role}=${numbers.join('+')}`).join(',');
-  return text === '' ? null : text;
-}
+export const DEFAULT_PROFILE = ZOOKEEPER_SIDECAR.profile.name;
 
-/**
- * Returns a copy of the profile in which `override` replaces the default port numbers. Port names
- * (roles) that the profile does not define are ignored.
- */
-export function overridePorts(profile: Profile, override: PortOverride): Profile {
-  const numbers = new Map(
-    listConfigurablePorts(profile).map(({ role, ports }) => [role, override.get(role) ?? ports]),
-  );
-  const ports = profile.ports.map((spec) => ({
-    ...spec,
-    ports: numbers.get(spec.role) ?? spec.ports,
-  }));
-  const { quorum } = profile;
-  const relayPort = ports.some(({ role }) => role === OBSERVER_RELAY_PORT_ROLE)
-    ? undefined
-    : numbers.get(OBSERVER_RELAY_PORT_ROLE)?.[0];
-  if (quorum.kind !== 'hub' || relayPort === undefined) return { ...profile, ports };
-  // ZooKeeper followers can relay commits to observers on `observerMasterPort`. That port is
-  // monitored like the leader's quorum port, because both use the same protocol and heartbeats.
-  return {
-    ...profile,
-    quorum: { ...quorum, relayPort },
-    ports: ports.map((spec) =>
-      spec.role === quorum.port ? { ...spec, ports: [...spec.ports, relayPort] } : spec,
-    ),
-  };
-}
+/** The remedies for the outage reasons that belong to one system. */
+export const SYSTEM_OUTAGE_REMEDIES: Readonly<Record<string, string>> = Object.fromEntries(
+  [...SYSTEMS.values()].flatMap(({ outageRemedies }) => Object.entries(outageRemedies)),
+);

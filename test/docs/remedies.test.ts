@@ -3,8 +3,8 @@ import { readdirSync } from 'node:fs';
 import { test } from 'node:test';
 import { readPage } from '../../deploy/generate/docs/blocks.ts';
 import { replaceRemedies } from '../../deploy/generate/docs/remedies-markdown.ts';
-import { REFUSAL_REMEDIES } from '../../src/cli/rollout/refusal-remedies.ts';
 import { FINDING_REMEDIES } from '../../src/common/problems/finding-remedies.ts';
+import { REFUSAL_REMEDIES } from '../../src/common/problems/refusal-remedies.ts';
 import { fillInRemedy } from '../../src/common/problems/remedy.ts';
 
 test('the runbook has the remedies of the program (edit them in src, and run "npm run docs")', () => {

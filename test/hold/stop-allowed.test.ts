@@ -8,6 +8,7 @@ import {
 } from '../../src/common/model/stop-checks.ts';
 import { replaceControlCharacters } from '../../src/common/util/terminal.ts';
 import type { StopRequestHandler } from '../../src/hold/stop-allowed.ts';
+import { createStopAllowedHandler } from '../../src/hold/stop-allowed.ts';
 import { connectRawClient, formatRequest } from '../agent/http/raw-client.ts';
 import { createFakeView, createLeaderReport } from '../agent/http/sample-report.ts';
 import { serve, waitUntil } from '../agent/http/test-server.ts';
@@ -45,7 +46,7 @@ function createStopHandler() {
 async function startServer(t: TestContext, limits: Partial<typeof DEFAULT_CONNECTION_LIMITS> = {}) {
   const asked = createStopHandler();
   const { server, get } = await serve(t, createFakeView(createLeaderReport()), {
-    stops: asked.all,
+    stopAllowed: createStopAllowedHandler(asked.all),
     limits: { ...DEFAULT_CONNECTION_LIMITS, ...limits },
   });
   return { ...asked, server, get, port: server.port };

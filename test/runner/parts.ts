@@ -34,7 +34,6 @@ export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
         // These files keep the main tests of each CLI command in the default parts.
         'cli/inject/inject.test.ts',
         'cli/rollout/execute.test.ts',
-        'cli/diagnose/diagnose.test.ts',
       ],
       sharedBy: 2,
       toleratesLoad: true,
@@ -48,7 +47,12 @@ export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
         'cli/diagnose/analyze/',
         'cli/inject/',
         'cli/rollout/',
-        'cli/diagnose/',
+        'cli/diagnose/drill-responder.test.ts',
+        'cli/diagnose/rbac.test.ts',
+        'cli/diagnose/recorded-faults.test.ts',
+        'cli/diagnose/saved-incidents.test.ts',
+        'systems/redis-cluster/failover.test.ts',
+        'systems/redis-sentinel/failover.test.ts',
         // These files evaluate every scan of a simulated ensemble for minutes, or hundreds of ensembles.
         'agent/loop/mesh/leader-port-test.test.ts',
         'hold/checks/missing-evidence.test.ts',

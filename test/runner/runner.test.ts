@@ -84,9 +84,9 @@ for (const part of [PURE, SCENARIOS]) {
 test('a plain npm test covers the sidecar from the socket table to its endpoints', () => {
   const parts = groupFilesByPart();
   const files = DEFAULT_PARTS.flatMap((name) => parts.get(name) ?? []);
-  for (const folder of ['sockets', 'links', 'quorum', 'report', 'agent', 'http', 'serve'])
+  for (const folder of ['sockets', 'connections', 'quorum', 'report', 'loop', 'http'])
     assert.ok(
-      files.some((file) => file.startsWith(`${folder}/`)),
+      files.some((file) => file.startsWith(`agent/${folder}/`)),
       folder,
     );
   for (const file of ['agent/sockets/live.test.ts', 'serve/serve.test.ts', 'demo/demo.test.ts'])

@@ -36,7 +36,7 @@ for (const [part, select] of [
     const selected = listScheduledCommands()
       .flatMap((command) => command.split(`npm run test:${part} -- `).slice(1))
       .flatMap((args) => select(args.split(' ')).files)
-      .map((file) => `${part}/scenarios/${file}`);
+      .map((file) => `extended/${part}/scenarios/${file}`);
     assert.deepEqual(new Set(selected), new Set(groupFilesByPart().get(part)));
   });
 }

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { overridePorts, PROFILES } from '../../src/systems/index.ts';
+import { overridePorts } from '../../src/common/model/profile.ts';
+import { PROFILES } from '../../src/systems/index.ts';
 import { zookeeper } from '../../src/systems/zookeeper/profile.ts';
 
 test('every profile is registered under its own name', () => {

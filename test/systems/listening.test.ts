@@ -8,9 +8,8 @@ import {
 } from '../../src/agent/config/listening-ports.ts';
 import { listConfigurablePorts } from '../../src/common/model/profile.ts';
 import type { Owner } from '../../src/common/model/socket.ts';
-import { DETECTION_RULES } from '../../src/systems/cli.ts';
-import { PROFILES } from '../../src/systems/index.ts';
-import { LISTENING_RULES } from '../../src/systems/listening-rules.ts';
+import { CLI_RULES } from '../../src/systems/cli.ts';
+import { PROFILES, SYSTEMS } from '../../src/systems/index.ts';
 
 const SERVER: Owner = { kind: 'uid', uid: 1_000 };
 const OTHER: Owner = { kind: 'uid', uid: 1_001 };
@@ -22,10 +21,15 @@ function listenOn(ports: readonly number[], owner: Owner = SERVER): Listener[] {
 const detectName = (name: string, by: string) => ({ kind: 'known', name, by });
 
 test('the detection rules use only roles that the profile has', () => {
-  assert.deepEqual([...DETECTION_RULES.keys()], [...PROFILES.keys()]);
-  assert.deepEqual([...LISTENING_RULES.keys()], [...PROFILES.keys()]);
-  for (const [name, { ports }] of DETECTION_RULES) {
-    const { listening } = LISTENING_RULES.get(name) ?? assert.fail(name);
+  assert.deepEqual([...CLI_RULES.keys()], [...PROFILES.keys()]);
+  assert.deepEqual([...SYSTEMS.keys()], [...PROFILES.keys()]);
+  for (const [
+    name,
+    {
+      detection: { ports },
+    },
+  ] of CLI_RULES) {
+    const { listening } = SYSTEMS.get(name) ?? assert.fail(name);
     const roles = listConfigurablePorts(PROFILES.get(name) ?? assert.fail(name)).map(
       ({ role }) => role,
     );
@@ -159,7 +163,7 @@ test('a detected system always has a matching signature, regardless of row order
       if (found.kind !== 'known') return;
       const open = new Set(rows.map(({ local }) => local.port));
       const { ports = [] } = PROFILES.get(found.name) ?? {};
-      const { listening = [], distributions = [] } = LISTENING_RULES.get(found.name) ?? {};
+      const { listening = [], distributions = [] } = SYSTEMS.get(found.name) ?? {};
       assert.ok(
         [...listening, ...distributions.flatMap(({ detectedBy }) => detectedBy)].some((sign) =>
           sign.every((one) =>
@@ -178,7 +182,7 @@ test('a distribution is detected by its ports, and the result includes them', ()
     detectSystemFromListeningPorts([
       ports.map((port) => ({ local: { address: '*', port }, owner: SERVER })),
     ]);
-  for (const [profile, { distributions = [] }] of LISTENING_RULES) {
+  for (const [profile, { distributions = [] }] of SYSTEMS) {
     for (const { ports, detectedBy } of distributions) {
       for (const shown of detectedBy) {
         const found = listening(...shown.map(Number), 22);

@@ -3,19 +3,25 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { selectSteps } from '../../src/common/problems/select-steps.ts';
+import { CLICKHOUSE_KEEPER_GUIDES } from '../../src/systems/clickhouse-keeper/guides.ts';
+import { CONSUL_GUIDES } from '../../src/systems/consul/guides.ts';
+import { ELASTICSEARCH_GUIDES } from '../../src/systems/elasticsearch/guides.ts';
+import { ETCD_GUIDES } from '../../src/systems/etcd/guides.ts';
+import { GALERA_GUIDES } from '../../src/systems/galera/guides.ts';
 import { PROFILES } from '../../src/systems/index.ts';
-import { GUIDES } from '../../src/systems/shared/recovery-guides.ts';
+import { NATS_GUIDES } from '../../src/systems/nats/guides.ts';
+import { VAULT_GUIDES } from '../../src/systems/vault/guides.ts';
 import { PRESENT, REMEDY_CATALOGUE } from '../common/problems/remedy-catalogue.ts';
 
 /** Applied to the losing side of a split brain, these procedures would make that side a cluster again. */
 const FORCING_GUIDES: readonly string[] = [
-  GUIDES.clickhouseKeeperRecovery,
-  GUIDES.consulRecovery,
-  GUIDES.elasticsearchNodeTool,
-  GUIDES.etcdRecovery,
-  GUIDES.galeraBootstrap,
-  GUIDES.natsRescue,
-  GUIDES.vaultRecovery,
+  CLICKHOUSE_KEEPER_GUIDES.recovery,
+  CONSUL_GUIDES.recovery,
+  ELASTICSEARCH_GUIDES.nodeTool,
+  ETCD_GUIDES.recovery,
+  GALERA_GUIDES.bootstrap,
+  NATS_GUIDES.rescue,
+  VAULT_GUIDES.recovery,
 ];
 
 test('the guide for replacing a member forces no quorum, and the runbook links to it', () => {

@@ -16,7 +16,6 @@ import {
 } from '../../src/common/problems/steps.ts';
 import { PROFILES } from '../../src/systems/index.ts';
 import { listShardReplacementSteps } from '../../src/systems/redis-cluster/lost-shards.ts';
-import { GUIDES } from '../../src/systems/shared/recovery-guides.ts';
 import { listBlockingScriptSteps } from '../../src/systems/shared/redis/blocking-scripts.ts';
 import { REMEDY_CATALOGUE } from '../common/problems/remedy-catalogue.ts';
 import { findActions } from '../extended/cluster/drills/actions/index.ts';
@@ -287,19 +286,19 @@ test('no further file creates a step that discards data', () => {
   const creating = listSourceFiles('src').filter((path) => TYPED_STEP.test(read(path)));
   assert.deepEqual(
     creating
-      .filter((path) => !path.startsWith('src/systems/logs/'))
+      .filter((path) => !/^src\/systems\/.*\/(?:logs|log-repairs)\b/.test(path))
       .sort((a, b) => a.localeCompare(b)),
     [
-      // The search by words covers the profile's text in this step.
-      'src/cli/diagnose/analyze/causes/status-causes.ts',
-      'src/cli/diagnose/analyze/fit-remedies.ts',
-      'src/cli/diagnose/problems/cause-remedies.ts',
-      'src/systems/shared/redis/blocking-scripts.ts',
-      'src/systems/redis-cluster/lost-shards.ts',
       'src/agent/report/findings/divergence.ts',
       'src/agent/report/findings/stale-addresses.ts',
       // This file converts the text of custom profiles and of earlier releases.
       'src/agent/report/text-remedies.ts',
+      // The search by words covers the profile's text in this step.
+      'src/cli/diagnose/analyze/causes/status-causes.ts',
+      'src/cli/diagnose/analyze/fit-remedies.ts',
+      'src/cli/diagnose/problems/cause-remedies.ts',
+      'src/systems/redis-cluster/lost-shards.ts',
+      'src/systems/shared/redis/blocking-scripts.ts',
     ],
     'add the steps of a new file to REMEDIES',
   );
@@ -431,10 +430,8 @@ const SOURCES = [
   'src/systems',
   'src/common/problems',
   'src/agent/report',
-  'src/cli/diagnose/problems',
   'src/cli/shared',
   'src/cli/diagnose',
-  'src/cli/rollout/refusal-remedies.ts',
   'src/cli/rollout/state.ts',
   'deploy/generate/prometheus',
 ];
@@ -456,7 +453,8 @@ function listSourceFiles(path: string): string[] {
 
 /** Returns the text of each place that gives advice. Comments and patterns are not advice, and typed steps are left out. */
 function readAdvice(): Map<string, string> {
-  const sources = SOURCES.flatMap(listSourceFiles).map(
+  const files = SOURCES.flatMap(listSourceFiles).filter((path) => !path.includes('/failover'));
+  const sources = files.map(
     (path) =>
       [
         path,
@@ -533,8 +531,12 @@ test("each system's section of the runbook links to the procedure that its profi
   }
 });
 
-test('every rebuild links to a procedure for the cases that its steps do not cover', () => {
-  const guides: readonly string[] = Object.values(GUIDES);
+test('every rebuild links to a procedure for the cases that its steps do not cover', async () => {
+  const files = listSourceFiles('src/systems').filter((path) => path.endsWith('/guides.ts'));
+  const modules: Record<string, Record<string, string>>[] = await Promise.all(
+    files.map((path) => import(join(ROOT, path))),
+  );
+  const guides = modules.flatMap(Object.values).flatMap(Object.values);
   const rebuilds = REMEDY_CATALOGUE.filter(({ steps }) => hasAction(steps, 'protect-copies'));
   assert.ok(rebuilds.length > 10);
   for (const { system, code, steps } of rebuilds) {

@@ -1,13 +1,12 @@
 import { CAUSE_REMEDIES } from '../../../src/cli/diagnose/problems/cause-remedies.ts';
-import { REFUSAL_REMEDIES } from '../../../src/cli/rollout/refusal-remedies.ts';
 import { FINDING_REMEDIES, FINDING_STEPS } from '../../../src/common/problems/finding-remedies.ts';
 import { OUTAGE_REMEDIES } from '../../../src/common/problems/outage-reasons.ts';
 import { formatPolicyCommand } from '../../../src/common/problems/policy-command.ts';
+import { REFUSAL_REMEDIES } from '../../../src/common/problems/refusal-remedies.ts';
 import { type RemedyValues, replacePlaceholders } from '../../../src/common/problems/remedy.ts';
 import { createStep, type Steps } from '../../../src/common/problems/steps.ts';
 import { renderRemedyMarkdown } from '../../../src/page/runbook/steps-markdown.ts';
-import { PROFILES } from '../../../src/systems/index.ts';
-import { SYSTEM_OUTAGE_REMEDIES } from '../../../src/systems/shared/outage-remedies.ts';
+import { PROFILES, SYSTEM_OUTAGE_REMEDIES } from '../../../src/systems/index.ts';
 
 /** The remedies that the program prints, by the heading of their entry in the runbook. */
 const REMEDIES: Readonly<Record<string, string | Steps>> = {

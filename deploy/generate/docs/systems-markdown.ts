@@ -1,6 +1,5 @@
-import { OPERATORS } from '../../../src/cli/inject/operators.ts';
-import { PROFILES } from '../../../src/systems/index.ts';
-import { LISTENING_RULES } from '../../../src/systems/listening-rules.ts';
+import { OPERATORS } from '../../../src/systems/cli.ts';
+import { PROFILES, SYSTEMS } from '../../../src/systems/index.ts';
 import { code, renderTable } from './markdown-table.ts';
 
 const DATA_CHECKS = {
@@ -47,7 +46,7 @@ export function renderSystems(): string {
 export function renderDistributions(): string {
   return renderTable(
     ['Distribution', 'Profile', 'Ports by role'],
-    [...LISTENING_RULES].flatMap(([profile, { distributions = [] }]) =>
+    [...SYSTEMS].flatMap(([profile, { distributions = [] }]) =>
       distributions.map(({ name, ports }) => [
         name,
         code(profile),

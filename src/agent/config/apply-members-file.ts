@@ -1,6 +1,6 @@
+import { overridePorts } from '../../common/model/profile.ts';
 import { getErrorMessage } from '../../common/util/pure/errors.ts';
 import { readConfigFileOrPipe } from '../../common/util/regular-file.ts';
-import { overridePorts } from '../../systems/index.ts';
 import { readMembersFile } from '../../systems/zookeeper/members/members-file.ts';
 import { resolveConfigFilePorts } from '../../systems/zookeeper/members/parse-members-file.ts';
 import type { Settings } from './settings.ts';

@@ -1,7 +1,10 @@
 /** Guesses the system from single ports, because some servers open their other ports only in a quorum. */
-import { isPeerPort, type Profile } from '../../common/model/profile.ts';
-import { overridePorts, PROFILES } from '../../systems/index.ts';
-import { COMMON_PORTS, LISTENING_RULES } from '../../systems/listening-rules.ts';
+
+import { isPeerPort, overridePorts, type Profile } from '../../common/model/profile.ts';
+import { PROFILES, SYSTEMS } from '../../systems/index.ts';
+
+/** Ports of supported systems that many other programs use too, so that they alone indicate no system. */
+export const COMMON_PORTS: readonly number[] = [8080, 8443, 9090, 9093, 9094];
 
 interface Guess {
   readonly profile: Profile;
@@ -26,7 +29,7 @@ export function guessSystem(openPorts: readonly number[]): Guess | null {
 
 /** Lists the ports that the system's server opens for other purposes, such as metrics. */
 export function listExtraPorts({ name }: Profile): readonly number[] {
-  return LISTENING_RULES.get(name)?.extraPorts ?? [];
+  return SYSTEMS.get(name)?.extraPorts ?? [];
 }
 
 /** The ports cannot tell a system from its forks, but their profiles give the same verdict. */
@@ -52,7 +55,7 @@ function guessFromPort(port: number): Guess[] {
 
 function listDistributions(): Profile[] {
   return [...PROFILES.values()].flatMap((profile) =>
-    (LISTENING_RULES.get(profile.name)?.distributions ?? []).map(({ ports }) =>
+    (SYSTEMS.get(profile.name)?.distributions ?? []).map(({ ports }) =>
       overridePorts(profile, new Map(Object.entries(ports))),
     ),
   );

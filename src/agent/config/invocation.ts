@@ -4,7 +4,6 @@ import {
   quote,
   UsageError,
 } from '../../common/input/usage-error.ts';
-import { AUTO_DETECT_PROFILE, getBuiltInProfile } from '../../common/input/values.ts';
 import type { Profile } from '../../common/model/profile.ts';
 import { getErrorCode } from '../../common/util/pure/errors.ts';
 import { DEFAULT_PROFILE } from '../../systems/index.ts';
@@ -20,6 +19,7 @@ import {
   type ServeOrScanCommandName,
   SHOW_PROFILE_OPTION,
 } from './options.ts';
+import { AUTO_DETECT_PROFILE, getBuiltInProfile } from './profile-names.ts';
 import {
   type HostInfo,
   type ProfileDetectionSettings,

@@ -1,7 +1,11 @@
-import { getPortSpec, type Profile } from '../../common/model/profile.ts';
+import {
+  getPortSpec,
+  overridePorts,
+  type PortOverride,
+  type Profile,
+} from '../../common/model/profile.ts';
 import type { Socket } from '../../common/model/socket.ts';
-import { overridePorts, type PortOverride, PROFILES } from '../../systems/index.ts';
-import { LISTENING_RULES } from '../../systems/listening-rules.ts';
+import { PROFILES, SYSTEMS } from '../../systems/index.ts';
 
 /** The address and owner of a listening socket, which are used to detect the clustered system. */
 export type Listener = Pick<Socket, 'local' | 'owner'>;
@@ -43,7 +47,7 @@ export const MAX_LISTENING_SOCKETS_FOR_DETECTION = 4_096;
  */
 export const KNOWN_SYSTEM_PORTS: readonly number[] = [
   ...[...PROFILES.values()].flatMap(({ ports }) => ports.flatMap((spec) => spec.ports)),
-  ...[...LISTENING_RULES.values()].flatMap(({ listening, distributions = [] }) => [
+  ...[...SYSTEMS.values()].flatMap(({ listening, distributions = [] }) => [
     ...listening.flat(),
     ...distributions.flatMap(({ ports, detectedBy }) =>
       [...Object.values(ports), ...detectedBy].flat(),
@@ -67,7 +71,7 @@ interface PortSignature {
 
 function listSignatures(profile: Profile, hasDefaultPorts: boolean): PortSignature[] {
   const { name } = profile;
-  const { listening = [], distributions = [] } = LISTENING_RULES.get(name) ?? {};
+  const { listening = [], distributions = [] } = SYSTEMS.get(name) ?? {};
   const resolvePorts = (signatures: typeof listening) =>
     signatures.map((signature) =>
       signature.map((entry) =>
@@ -193,7 +197,7 @@ function getOwnerKey(owner: Listener['owner']): string {
 
 /**
  * Discards a detected system if another one matched the same ports and more. For example,
- * OpenSearch (9200, 9300, 9600) takes precedence over Elasticsearch (9200, 9300).
+ * a fork that opens one more port takes precedence over its original.
  */
 function keepMostSpecific(all: readonly SignatureMatch[]): SignatureMatch[] {
   return all.filter(

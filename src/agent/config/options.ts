@@ -18,7 +18,6 @@ import {
   createScalarOptionType,
   createStringOptionType,
   flagOptionType,
-  getBuiltInProfile,
   type OptionValueType,
   parseImageReference,
   parsePort,
@@ -28,7 +27,6 @@ import {
   podListOptionType,
   podOptionType,
   portOverrideOptionType,
-  profileOrAutoOptionType,
 } from '../../common/input/values.ts';
 import { MESH_KINDS, type MeshKind } from '../../common/model/link.ts';
 import type { SocketSourceName, StatusQueryTarget } from '../../common/model/settings.ts';
@@ -36,6 +34,7 @@ import { POD_MANAGEMENT_POLICIES } from '../../common/model/settings.ts';
 import { ROLLOUT_RISKS } from '../../common/problems/rollout-risks.ts';
 import { DEFAULT_PROFILE } from '../../systems/index.ts';
 import { loginKeysOptionType } from './login-key.ts';
+import { getBuiltInProfile, profileOrAutoOptionType } from './profile-names.ts';
 
 export const COMMANDS = [
   'serve',

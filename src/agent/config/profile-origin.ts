@@ -3,6 +3,7 @@
  * file lacks, so this module takes them from the built-in profile of the same system. No value in the file
  * changes, except for status rules that are still exactly as a release exported them.
  */
+
 import type {
   HttpStatusQuery,
   PortSpec,
@@ -10,8 +11,7 @@ import type {
   ProfileFile,
 } from '../../common/model/profile.ts';
 import { hashText } from '../../common/util/pure/hash.ts';
-import { EXPORTED_STATUS_QUERIES } from '../../systems/exported-queries.ts';
-import { PROFILES } from '../../systems/index.ts';
+import { PROFILES, SYSTEMS } from '../../systems/index.ts';
 
 /** Finds the built-in profile that describes the same software, even if the file has been renamed. */
 export function findOrigin(file: ProfileFile): Profile | undefined {
@@ -64,7 +64,7 @@ export function fingerprintStatus({ port: _, ...query }: HttpStatusQuery): numbe
 /** The order of the rules matters, so later rules cannot be merged into a list that the user has edited. */
 function completeStatus(stored: HttpStatusQuery, { name, status }: Profile): HttpStatusQuery {
   if (status?.protocol !== 'http') return stored;
-  if (EXPORTED_STATUS_QUERIES[name]?.includes(fingerprintStatus(stored)))
+  if (SYSTEMS.get(name)?.exportedStatusQueries.includes(fingerprintStatus(stored)))
     return { ...status, port: stored.port };
   return addReplicaCheck(stored, status);
 }

@@ -1,7 +1,7 @@
 /** Combines `--server-client-config` with the login from the sidecar's own variables. */
+
 import { encodeBasicAuth, type HttpClientConfig } from '../../common/io/client-connection.ts';
-import { DEFAULT_USERS } from '../../systems/default-users.ts';
-import { PROFILES } from '../../systems/index.ts';
+import { PROFILES, SYSTEMS } from '../../systems/index.ts';
 import { areForks } from './guess-system.ts';
 import type { Settings } from './settings.ts';
 
@@ -26,5 +26,7 @@ export function addServerLogin(
 function listDefaultUsers({ profile, profileBy }: Settings['evaluation']): string[] {
   const forks =
     profileBy === undefined ? [] : [...PROFILES.values()].filter((one) => areForks(one, profile));
-  return [...new Set([profile, ...forks].flatMap(({ name }) => DEFAULT_USERS[name] ?? []))];
+  return [
+    ...new Set([profile, ...forks].flatMap(({ name }) => SYSTEMS.get(name)?.defaultUser ?? [])),
+  ];
 }

@@ -4,6 +4,7 @@ import { validatePortOverrides } from '../../common/input/values.ts';
 import type { MeshKind } from '../../common/model/link.ts';
 import { UNKNOWN_POD } from '../../common/model/names.ts';
 import type { Profile } from '../../common/model/profile.ts';
+import { overridePorts, type PortOverride } from '../../common/model/profile.ts';
 import type {
   EvaluationSettings,
   ScanSettings,
@@ -13,7 +14,6 @@ import type {
 import { ONE_SHOT_SETTINGS } from '../../common/model/settings.ts';
 import type { Socket } from '../../common/model/socket.ts';
 import { isLoopback } from '../../common/model/socket.ts';
-import { overridePorts, type PortOverride } from '../../systems/index.ts';
 import { SRVR_PROTOCOL } from '../../systems/zookeeper/profile.ts';
 import { parsePodIdentity, resolveEnsemble } from './ensemble.ts';
 import {

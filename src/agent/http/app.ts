@@ -5,7 +5,6 @@ import express, {
   Router,
 } from 'express';
 import type { SidecarStateReader } from '../../common/model/agent-view.ts';
-import { createStopAllowedHandler, type StopRequestHandler } from '../../hold/stop-allowed.ts';
 import { createReportRouter } from './api.ts';
 import { createHealthHandlers, hasJsonParameter } from './health.ts';
 import { createMetricsHandler, type MetricsOptions } from './metrics.ts';
@@ -21,7 +20,7 @@ export interface SidecarHttpAppOptions extends MetricsOptions {
    * Handles `/stop-allowed` requests, which ask whether the server in this pod can shut down
    * without breaking the quorum.
    */
-  readonly stops: StopRequestHandler;
+  readonly stopAllowed: RequestHandler;
   /** Serves `/api/v1/events` and `/api/v1/ensemble`. */
   readonly ensembleApi: Router;
   /** Serves the status page, its event stream and the runbook. */
@@ -33,7 +32,7 @@ export interface SidecarHttpAppOptions extends MetricsOptions {
 /** The kubelet calls these routes, so the apps register them before any authentication. */
 function createKubeletRouter(
   view: SidecarStateReader,
-  { watched, stops }: Pick<SidecarHttpAppOptions, 'watched' | 'stops'>,
+  { watched, stopAllowed }: Pick<SidecarHttpAppOptions, 'watched' | 'stopAllowed'>,
 ): Router {
   const health = createHealthHandlers(view, watched);
   const refresh = createRefreshHandler(view, { isRepeated: false });
@@ -44,11 +43,7 @@ function createKubeletRouter(
     .get('/livez', refreshCounts, health.livez)
     .get('/readyz/:check', refreshCounts, health.oneCheck)
     .get('/healthz', refreshCounts, health.healthz)
-    .get(
-      '/stop-allowed',
-      createRefreshHandler(view, { isRepeated: true }),
-      createStopAllowedHandler(stops),
-    );
+    .get('/stop-allowed', createRefreshHandler(view, { isRepeated: true }), stopAllowed);
 }
 
 /**
@@ -91,7 +86,7 @@ export function createSidecarHttpApp(
  */
 export function createHealthApp(
   view: SidecarStateReader,
-  { onError, ...options }: Pick<SidecarHttpAppOptions, 'watched' | 'stops' | 'onError'>,
+  { onError, ...options }: Pick<SidecarHttpAppOptions, 'watched' | 'stopAllowed' | 'onError'>,
 ): Express {
   const app = createBaseApp();
   app.use(createKubeletRouter(view, options));

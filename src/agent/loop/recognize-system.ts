@@ -1,10 +1,10 @@
 /** Chooses the profile for a server from the listening ports, if the user has named none. */
-import type { Profile } from '../../common/model/profile.ts';
+
+import type { PortOverride, Profile } from '../../common/model/profile.ts';
 import type { SystemRecognition } from '../../common/model/settings.ts';
 import { formatNameList } from '../../common/util/pure/lists.ts';
-import { DEFAULT_PROFILE, type PortOverride } from '../../systems/index.ts';
-import { COMMON_PORTS } from '../../systems/listening-rules.ts';
-import { areForks, guessSystem, listExtraPorts } from '../config/guess-system.ts';
+import { DEFAULT_PROFILE } from '../../systems/index.ts';
+import { areForks, COMMON_PORTS, guessSystem, listExtraPorts } from '../config/guess-system.ts';
 import {
   describeListeners,
   detectSystemFromListeningPorts,

@@ -2,10 +2,10 @@
 
 import type { CLUSTER_INSPECTION_OPTIONS } from '../../agent/config/options.ts';
 import { readProfileFile } from '../../agent/config/profile-file.ts';
+import { AUTO_DETECT_PROFILE } from '../../agent/config/profile-names.ts';
 import type { OptionValues } from '../../agent/config/sources.ts';
 import { loadClientConfig } from '../../agent/evidence/peers/peer-client.ts';
 import { describeFileError, quote, UsageError } from '../../common/input/usage-error.ts';
-import { AUTO_DETECT_PROFILE } from '../../common/input/values.ts';
 import { readConfigFileOrPipe } from '../../common/util/regular-file.ts';
 import type { DetectionOverrides, DiagnoseTarget } from './request.ts';
 

@@ -10,6 +10,7 @@ import { sanitizeLine } from '../../common/util/terminal.ts';
 import { DEFAULT_PROFILE } from '../../systems/index.ts';
 import { addBuiltInLogRules } from '../../systems/logs.ts';
 import { ZTUNNEL_SIGNATURES } from '../../systems/shared/logs/ztunnel.ts';
+import { CLIENT_LOG_ADVICE } from '../../systems/zookeeper/log-writers.ts';
 import {
   explainMatch,
   explainUnrecognizedError,
@@ -21,7 +22,6 @@ import type { DiagnosedProblem, EnsembleDiagnosis } from './analyze/schema.ts';
 import { type ReportedProblem, reportProblem } from './analyze/schema.ts';
 import { describeLogLevel } from './logs/detect-system.ts';
 import { decodeLogInput } from './logs/input.ts';
-import { CLIENT_LOG_ADVICE } from './logs/log-detection.ts';
 import { reportsFailure, summarizeMessage } from './logs/notable-messages.ts';
 import { describeOmissions } from './logs/omissions.ts';
 import {

@@ -1,8 +1,7 @@
 import type { HttpClientConfig } from '../../common/io/client-connection.ts';
 import type { LoginKey } from '../../common/model/login-key.ts';
-import type { Profile } from '../../common/model/profile.ts';
+import type { PortOverride, Profile } from '../../common/model/profile.ts';
 import type { EvaluationSettings } from '../../common/model/settings.ts';
-import type { PortOverride } from '../../systems/index.ts';
 import type { ServerAccess } from '../kubectl/pod-login.ts';
 
 /** Options that replace the values that `diagnose` would otherwise detect. */

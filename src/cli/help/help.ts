@@ -15,7 +15,7 @@ import {
   type OptionGroups,
   SERVE_AND_SCAN_OPTION_GROUPS,
 } from '../../agent/config/options.ts';
-import { AUTO_DETECT_PROFILE } from '../../common/input/values.ts';
+import { AUTO_DETECT_PROFILE } from '../../agent/config/profile-names.ts';
 import {
   formatTwoColumns,
   wrapTextToWidth,

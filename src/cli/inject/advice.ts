@@ -1,6 +1,7 @@
 import * as z from 'zod';
-import { getBuiltInProfile } from '../../common/input/values.ts';
+import { getBuiltInProfile } from '../../agent/config/profile-names.ts';
 import { memoizeByObject } from '../../common/util/pure/collections.ts';
+import { OPERATORS } from '../../systems/cli.ts';
 import type { ContainerObject } from '../kubectl/objects.ts';
 import { summarizeContainer } from '../kubectl/pods.ts';
 import { hasParallelPodManagement } from '../kubectl/stateful-set.ts';
@@ -26,7 +27,6 @@ import {
   warnAboutAmbientElections,
 } from './mesh.ts';
 import { type Advice, createNote } from './messages.ts';
-import { OPERATORS } from './operators.ts';
 import { warnAboutUnlikelyUnits } from './resources.ts';
 import { listServerObstacles } from './server-obstacles.ts';
 import { adviseOnHeadlessService } from './services.ts';

@@ -1,4 +1,5 @@
 import { INJECT_OPTIONS as OPTIONS, toEnvVarName } from '../../agent/config/options.ts';
+import { AUTO_DETECT_PROFILE } from '../../agent/config/profile-names.ts';
 import {
   adviseOnExtraArgument,
   parseCommandLine,
@@ -8,7 +9,6 @@ import {
   withErrorContext,
 } from '../../agent/config/sources.ts';
 import { describeFileError, quote, UsageError } from '../../common/input/usage-error.ts';
-import { AUTO_DETECT_PROFILE } from '../../common/input/values.ts';
 import {
   formatPolicyName,
   formatPolicyRemoval,

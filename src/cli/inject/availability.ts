@@ -1,5 +1,5 @@
 /** Checks whether a restart or a node drain can cost an ensemble its quorum. */
-import { getBuiltInProfile } from '../../common/input/values.ts';
+import { getBuiltInProfile } from '../../agent/config/profile-names.ts';
 import { needsMajority } from '../../common/model/profile.ts';
 import { memoizeByObject } from '../../common/util/pure/collections.ts';
 import {

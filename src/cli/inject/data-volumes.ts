@@ -1,6 +1,7 @@
 /** Finds the data that a pod loses when it is replaced. */
-import { getBuiltInProfile } from '../../common/input/values.ts';
-import { DETECTION_RULES } from '../../systems/cli.ts';
+
+import { getBuiltInProfile } from '../../agent/config/profile-names.ts';
+import { CLI_RULES } from '../../systems/cli.ts';
 import { describeEphemeralMounts, listWritableMounts } from '../kubectl/ephemeral-data.ts';
 import type { ContainerObject } from '../kubectl/objects.ts';
 import { summarizeContainer } from '../kubectl/pods.ts';
@@ -18,7 +19,7 @@ export function findDataContainerInTemplate(
 ): ContainerObject | null {
   const voter = findServerInTemplate(set, profile);
   const dataPorts = getBuiltInProfile(profile)
-    .ports.filter(({ role }) => DETECTION_RULES.get(profile)?.ports[role]?.neighbor)
+    .ports.filter(({ role }) => CLI_RULES.get(profile)?.detection.ports[role]?.neighbor)
     .flatMap(({ ports }) => ports);
   if (dataPorts.length === 0) return voter;
   const dataServer = listAppContainers(set).find((container) => {

@@ -2,8 +2,9 @@
 
 import type { LoginKey } from '../../common/model/login-key.ts';
 import { stripDomain } from '../../common/model/member-names.ts';
+import { formatPorts } from '../../common/model/profile.ts';
 import { memoizeByObject } from '../../common/util/pure/collections.ts';
-import { formatPorts, PROFILES } from '../../systems/index.ts';
+import { PROFILES } from '../../systems/index.ts';
 import type { LoginSources } from '../kubectl/login-sources.ts';
 import type { ContainerObject } from '../kubectl/objects.ts';
 import { deriveServerAccess, type ServerAccess } from '../kubectl/pod-login.ts';

@@ -1,6 +1,6 @@
-import { getBuiltInProfile, portOverrideOptionType } from '../../common/input/values.ts';
-import { listOptionalDataPorts } from '../../common/model/profile.ts';
-import { overridePorts } from '../../systems/index.ts';
+import { getBuiltInProfile } from '../../agent/config/profile-names.ts';
+import { portOverrideOptionType } from '../../common/input/values.ts';
+import { listOptionalDataPorts, overridePorts } from '../../common/model/profile.ts';
 import type { ContainerObject } from '../kubectl/objects.ts';
 import { listDeclaredPorts } from '../kubectl/pods.ts';
 import { findServerInTemplate, listAppContainers, type StatefulSet } from './manifest.ts';

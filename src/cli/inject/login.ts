@@ -1,9 +1,9 @@
 /** Decides whether the sidecar can log in to its server, and explains what it lacks. */
 
+import { getBuiltInProfile } from '../../agent/config/profile-names.ts';
 import { UsageError } from '../../common/input/usage-error.ts';
-import { getBuiltInProfile } from '../../common/input/values.ts';
+import { CLI_RULES } from '../../systems/cli.ts';
 import { describeAccess, describeLogin } from '../kubectl/pod-login.ts';
-import { LOGIN_SETTINGS } from '../shared/login-settings.ts';
 import { type Advice, createNote } from './messages.ts';
 import { getMountedLogin, type SidecarPlan } from './sidecar.ts';
 
@@ -51,7 +51,7 @@ export function adviseOnLogin(plan: SidecarPlan): Advice {
     return `${access.reason}. The sidecar judges the server by its connections, and the server may log the rejected requests. Remove server from --ask`;
   if (podLogin && !hasLogin(plan) && access !== undefined && !('needs' in access)) {
     const text = describeAccess(access, FALLBACK);
-    const mayNeedPassword = access.kind === 'unknown' && LOGIN_SETTINGS[plan.profile] !== undefined;
+    const mayNeedPassword = access.kind === 'unknown' && CLI_RULES.get(plan.profile)?.login != null;
     return mayNeedPassword ? text : createNote(text);
   }
   const missing = findMissingLogin(plan);

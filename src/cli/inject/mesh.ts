@@ -1,10 +1,11 @@
 import { buildConnectRetryEnvoyFilter } from '../../agent/report/findings/mesh/remedies.ts';
 import { UsageError } from '../../common/input/usage-error.ts';
 import { portOverrideOptionType } from '../../common/input/values.ts';
+import { overridePorts } from '../../common/model/profile.ts';
 import { memoizeByObject } from '../../common/util/pure/collections.ts';
 import type { Match } from '../../common/util/pure/match.ts';
 import { quoteShellArgument } from '../../common/util/pure/shell.ts';
-import { overridePorts, PROFILES } from '../../systems/index.ts';
+import { PROFILES } from '../../systems/index.ts';
 import { DATAPLANE_MODE_LABEL } from '../kubectl/mesh-redirection.ts';
 import { parseEnvoyFilters, parseNamespaces } from '../kubectl/objects.ts';
 import { declaresQuorumTls } from '../shared/from-settings.ts';

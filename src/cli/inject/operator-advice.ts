@@ -2,10 +2,11 @@
 
 import { formatRestartCommand } from '../../common/problems/policy-command.ts';
 import { formatNamespaceFlag, quoteShellArgument } from '../../common/util/pure/shell.ts';
+import type { OperatorKind } from '../../systems/cli.ts';
+import type { CustomResource } from '../../systems/shared/operators.ts';
 import { CONTAINER_NAME } from '../kubectl/pods.ts';
 import { listSidecarPrerequisiteWarnings } from './advice.ts';
 import { type Advice, createNote } from './messages.ts';
-import type { CustomResource, OperatorKind } from './operators.ts';
 import { buildRule, buildScrapeRule, formatCreationCommand } from './separate-policy.ts';
 import { SIDECAR_HTTP_PORT, SIDECAR_USER_ID, type SidecarPlan } from './sidecar.ts';
 

@@ -1,6 +1,6 @@
 /** Reads what an operator's owner reference and labels say about a StatefulSet. */
 
-import { DETECTION_RULES } from '../../systems/cli.ts';
+import { CLI_RULES } from '../../systems/cli.ts';
 import { readLabelSettings } from '../kubectl/server-settings.ts';
 import { findNonVoterSetting } from '../shared/from-settings.ts';
 import { isSameNamespace, type StatefulSet } from './manifest.ts';
@@ -10,7 +10,8 @@ export function findEnsembleOwner({
   metadata,
 }: StatefulSet): { readonly title: string; readonly profile: string } | null {
   for (const { kind, name } of metadata.ownerReferences ?? []) {
-    const [profile] = [...DETECTION_RULES].find(([, rules]) => rules.ownerKind?.test(kind)) ?? [];
+    const [profile] =
+      [...CLI_RULES].find(([, { detection }]) => detection.ownerKind?.test(kind)) ?? [];
     if (profile !== undefined) return { title: `${kind} ${name}`, profile };
   }
   return null;

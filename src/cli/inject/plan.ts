@@ -1,10 +1,7 @@
+import { getBuiltInProfile } from '../../agent/config/profile-names.ts';
 import { withErrorContext } from '../../agent/config/sources.ts';
 import { UsageError } from '../../common/input/usage-error.ts';
-import {
-  getBuiltInProfile,
-  portOverrideOptionType,
-  validatePortOverrides,
-} from '../../common/input/values.ts';
+import { portOverrideOptionType, validatePortOverrides } from '../../common/input/values.ts';
 import { isTestedAgainstRealServers } from '../../common/model/profile.ts';
 import type { StatusQueryTarget } from '../../common/model/settings.ts';
 import { quoteShellArgument } from '../../common/util/pure/shell.ts';

@@ -1,7 +1,9 @@
 import * as z from 'zod';
 import { UsageError } from '../../common/input/usage-error.ts';
+import { formatPorts } from '../../common/model/profile.ts';
 import { formatPolicyCommand } from '../../common/problems/policy-command.ts';
-import { formatPorts } from '../../systems/index.ts';
+import { CLI_RULES, OPERATORS, type OperatorKind } from '../../systems/cli.ts';
+import type { CustomResource } from '../../systems/shared/operators.ts';
 import { CONTAINER_NAME } from '../kubectl/pods.ts';
 import {
   assertDistinctPolicyNames,
@@ -11,12 +13,6 @@ import {
 import { buildFitRules } from './fit.ts';
 import { type Advice, type InjectResult, listMessagesAbout, type Message } from './messages.ts';
 import { adviseOnOperatorPolicy } from './operator-advice.ts';
-import {
-  type CustomResource,
-  OPERATORS,
-  type OperatorKind,
-  UNSUPPORTED_OPERATOR_KINDS,
-} from './operators.ts';
 import type { AddSidecarOptions } from './options.ts';
 import { resolveSidecarSettings } from './plan.ts';
 import {
@@ -46,6 +42,12 @@ function listCustomResources(objects: readonly unknown[]): readonly CustomResour
     const [group = ''] = apiVersion.split('/');
     return [{ group, kind, name: metadata.name, namespace: metadata.namespace ?? null, value }];
   });
+}
+
+function isUnsupportedKind(kind: string): boolean {
+  return [...CLI_RULES.values()].some(({ unsupportedKinds }) =>
+    unsupportedKinds.some((known) => known.toLowerCase() === kind.toLowerCase()),
+  );
 }
 
 function findOperator(resource: CustomResource): OperatorKind | undefined {
@@ -124,7 +126,7 @@ function adviseOnOperator(resource: CustomResource): Advice {
     return `the ${operator.operator} operator creates its ${operator.profile} pods, so the input has no StatefulSet to change. \`inject --policy\` prints a MutatingAdmissionPolicy that adds the sidecar to these pods (Kubernetes 1.36 and newer). With any release of Kubernetes, you can put the sidecar into ${field}, as "Operators" in deploy/RECIPES.md describes`;
   }
   return (
-    UNSUPPORTED_OPERATOR_KINDS.test(resource.kind) &&
+    isUnsupportedKind(resource.kind) &&
     'an operator creates its pods, and `inject --policy` does not support that operator. To check these pods without a sidecar, run `quorum-probe diagnose`'
   );
 }

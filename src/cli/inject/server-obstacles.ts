@@ -1,9 +1,8 @@
 /** Warns about settings of the server's manifests that would defeat a later rollout or election. */
 
+import { getBuiltInProfile } from '../../agent/config/profile-names.ts';
 import { explainHttpPorts } from '../../agent/report/findings/mesh/config-causes.ts';
-import { getBuiltInProfile } from '../../common/input/values.ts';
-import { DETECTION_RULES } from '../../systems/cli.ts';
-import { LOGIN_SETTINGS } from '../shared/login-settings.ts';
+import { CLI_RULES } from '../../systems/cli.ts';
 import { listServerSettings } from './declared-config.ts';
 import type { Manifests } from './grouped-manifests.ts';
 import { formatObjectName, isServiceOfSet, type StatefulSet } from './manifest.ts';
@@ -29,7 +28,7 @@ export function listServerObstacles(
 }
 
 function warnAboutFailoverTimeout(set: StatefulSet, profile: string, manifests: Manifests): Advice {
-  const rule = DETECTION_RULES.get(profile)?.failoverTimeout;
+  const rule = CLI_RULES.get(profile)?.detection.failoverTimeout;
   if (rule === undefined) return null;
   const timeoutMs = [
     ...listServerSettings(set, profile, manifests).map(({ name, value }) => `${name}=${value}`),
@@ -47,7 +46,7 @@ function warnAboutGeneratedPassword(
   set: StatefulSet,
   { profile, podLogin, access }: SidecarPlan,
 ): Advice {
-  const chart = LOGIN_SETTINGS[profile]?.rotatingChart;
+  const chart = CLI_RULES.get(profile)?.login?.rotatingChart;
   if (chart === undefined || !podLogin || access?.kind !== 'derived') return null;
   return (
     set.spec.template.metadata?.labels?.['chart'] === chart.label &&

@@ -2,10 +2,10 @@
 
 import { posix } from 'node:path';
 import { listCommandOptions } from '../../agent/config/options.ts';
+import { getBuiltInProfile } from '../../agent/config/profile-names.ts';
 import { resolveServeCommandSettings } from '../../agent/config/settings.ts';
 import { type RawSetting, readEnvironment } from '../../agent/config/sources.ts';
 import { quote, UsageError } from '../../common/input/usage-error.ts';
-import { getBuiltInProfile } from '../../common/input/values.ts';
 import type { ContainerObject } from '../kubectl/objects.ts';
 import { isWithin } from '../kubectl/paths.ts';
 import type { Advice } from './messages.ts';

@@ -1,8 +1,10 @@
 /** Reads what a pod shows about a server's login, and traces those settings to the keys of Secrets. */
+
 import { posix } from 'node:path';
+import { CLI_RULES } from '../../systems/cli.ts';
+import type { AccessRequirement, LoginSettings } from '../../systems/shared/logins.ts';
 import type { ServerConfigSetting } from '../shared/from-settings.ts';
-import { LOGIN_SETTINGS, type LoginSettings } from '../shared/login-settings.ts';
-import { type AccessRequirement, listAccessRequirements } from '../shared/status-access.ts';
+import { listAccessRequirements } from '../shared/status-access.ts';
 import {
   type KeyLister,
   type KeyReference,
@@ -107,7 +109,7 @@ export function readServer(
     listKeys,
     settings,
     requirements,
-    known: LOGIN_SETTINGS[profile] ?? {},
+    known: CLI_RULES.get(profile)?.login ?? {},
   };
 }
 

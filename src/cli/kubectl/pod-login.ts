@@ -1,11 +1,10 @@
 /** Finds the login that a pod's server already has. The result names keys and contains no password. */
 
 import { formatLoginKeys, type LoginKey } from '../../common/model/login-key.ts';
-import { DEFAULT_USERS } from '../../systems/default-users.ts';
-import { PROFILES } from '../../systems/index.ts';
+import { PROFILES, SYSTEMS } from '../../systems/index.ts';
+import type { AccessRequirement } from '../../systems/shared/logins.ts';
 import { isContainerRunningSystem } from '../shared/containers.ts';
 import type { ServerConfigSetting } from '../shared/from-settings.ts';
-import type { AccessRequirement } from '../shared/status-access.ts';
 import { formatKeyReference, type KeyReference } from './key-references.ts';
 import {
   explainHiddenSettings,
@@ -147,7 +146,7 @@ function findUser(
 ): { name: string | undefined; parts: LoginPart[] } {
   const settings = listSettings(server, server.known.username);
   const [first] = settings;
-  const name = first?.value ?? DEFAULT_USERS[profile];
+  const name = first?.value ?? SYSTEMS.get(profile)?.defaultUser ?? undefined;
   if (name !== undefined && /^[\w.@-]+$/.test(name)) return { name, parts: [] };
   if (server.known.passwords === undefined)
     return {

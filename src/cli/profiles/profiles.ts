@@ -1,8 +1,11 @@
 import { stringify } from 'yaml';
-import { isTestedAgainstRealServers, type Profile } from '../../common/model/profile.ts';
+import {
+  formatPorts,
+  isTestedAgainstRealServers,
+  type Profile,
+} from '../../common/model/profile.ts';
 import { COLUMN_GAP, formatTable } from '../../common/util/terminal.ts';
 import { wrapWithIndent } from '../../common/util/text-layout.ts';
-import { formatPorts } from '../../systems/index.ts';
 import { addBuiltInLogRules } from '../../systems/logs.ts';
 
 /**

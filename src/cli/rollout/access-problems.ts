@@ -1,12 +1,12 @@
 /** Finds the evidence about a pod that `rollout` cannot read until a person changes an option or a permission. */
 
 import { listDataServerPorts } from '../../agent/evidence/server/stop-requirements.ts';
+import { formatRefusalRemedy } from '../../common/problems/refusal-remedies.ts';
 import type { ParsedMemberData } from '../diagnose/analyze/evaluate-member.ts';
 import { adviseOnGivenLogin } from '../diagnose/collect/login-advice.ts';
 import { describeMissingProgram } from '../diagnose/collect/read-pod.ts';
 import type { EnsembleInspectionResult } from '../diagnose/inspect.ts';
 import { findStatusGap } from './evidence.ts';
-import { formatRefusalRemedy } from './refusal-remedies.ts';
 
 export interface AccessProblem {
   /** What cannot be read. */

@@ -2,10 +2,10 @@
 
 import { isAboutData } from '../../common/model/stop-checks.ts';
 import type { RolloutRisk } from '../../common/problems/rollout-risks.ts';
+import { isAccepted } from '../../common/problems/rollout-risks.ts';
 import { joinWithAnd } from '../../common/util/pure/lists.ts';
 import { assessStop } from '../../hold/checks/assess-stop.ts';
 import type { Refusal } from './refusals.ts';
-import { isAccepted } from './risks.ts';
 import { isLeftOut, type RolloutPodSelection } from './selection.ts';
 import type { RolloutPod, RolloutState } from './state.ts';
 

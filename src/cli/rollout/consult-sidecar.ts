@@ -1,8 +1,9 @@
 import { joinReasons } from '../../common/model/stop-checks.ts';
+import { isAccepted, type RiskAcceptance } from '../../common/problems/rollout-risks.ts';
 import type { RolloutClusterClient } from './cluster.ts';
 import { createRefusal } from './engine.ts';
 import { mergeChecks } from './merge-checks.ts';
-import { isAccepted, offerRisks, type RiskAcceptance } from './risks.ts';
+import { offerRisks } from './risks.ts';
 import type { Eviction, HandoverStep } from './step.ts';
 import { warnAboutUncheckedStop } from './warnings.ts';
 

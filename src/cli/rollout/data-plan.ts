@@ -2,10 +2,11 @@
 import type { Redundancy } from '../../common/model/server-status.ts';
 import { blocksStop } from '../../common/model/stop-checks.ts';
 import { REDUNDANCY_LEVELS } from '../../common/model/vocabulary.ts';
+import { isAccepted } from '../../common/problems/rollout-risks.ts';
 import { assessStop } from '../../hold/checks/assess-stop.ts';
 import { REDUNDANCY_DESCRIPTIONS } from '../../hold/checks/data-checks.ts';
 import type { Refusal } from './refusals.ts';
-import { isAccepted, offerRisks } from './risks.ts';
+import { offerRisks } from './risks.ts';
 import { isLeftOut, type RolloutPodSelection } from './selection.ts';
 import type { RolloutPod, RolloutState } from './state.ts';
 import type { Handover } from './step.ts';

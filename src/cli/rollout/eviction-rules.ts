@@ -5,6 +5,7 @@ import {
   joinReasons,
   type StopCheck,
 } from '../../common/model/stop-checks.ts';
+import { isAccepted } from '../../common/problems/rollout-risks.ts';
 import { describePartitions, describeUnconfirmedMembers } from '../../hold/checks/vote-checks.ts';
 import { describeLostRedundancy, planHandover } from './data-plan.ts';
 import { findUncheckedData } from './missing-evidence.ts';
@@ -15,7 +16,7 @@ import {
   explainUnseenVoters,
   listPodsWithUnreadStatus,
 } from './refusals.ts';
-import { isAccepted, offerRisks } from './risks.ts';
+import { offerRisks } from './risks.ts';
 import { isLeftOut, type RolloutPodSelection } from './selection.ts';
 import type { RolloutPod, RolloutState } from './state.ts';
 import { type RolloutStep, refuse, wait } from './step.ts';

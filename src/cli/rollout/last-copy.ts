@@ -1,10 +1,10 @@
 /** Keeps an eviction from destroying the last copy of the data, if that data does not outlive its pod. */
 import { holdsShards } from '../../common/model/profile.ts';
 import { blocksStop } from '../../common/model/stop-checks.ts';
+import { isAccepted } from '../../common/problems/rollout-risks.ts';
 import { assessStop } from '../../hold/checks/assess-stop.ts';
 import type { Refusal } from './refusals.ts';
 import { listNewerPods } from './revision-guard.ts';
-import { isAccepted } from './risks.ts';
 import { listPodsToReplace, type RolloutPodSelection } from './selection.ts';
 import type { RolloutPod, RolloutState } from './state.ts';
 import type { Eviction, HandoverStep } from './step.ts';

@@ -1,4 +1,6 @@
 /** Answers `rollout --may-stop`: whether one pod may be evicted now, for example by a node drain. */
+
+import { isAccepted } from '../../common/problems/rollout-risks.ts';
 import { joinStepsWithCommands } from '../../common/problems/steps.ts';
 import { consultSidecar } from './consult-sidecar.ts';
 import {
@@ -18,7 +20,7 @@ import {
   listPodsWithUnreadStatus,
   type Refusal,
 } from './refusals.ts';
-import { isAccepted, offerRisks } from './risks.ts';
+import { offerRisks } from './risks.ts';
 import { selectPods } from './selection.ts';
 import { createStabilityTimer } from './stability.ts';
 import type { RolloutState } from './state.ts';

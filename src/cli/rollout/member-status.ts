@@ -1,13 +1,13 @@
 /** Adds what `rollout` needs to know about each member to the facts from the inspection. */
 
 import { isPeerPort } from '../../common/model/profile.ts';
+import { isAccepted, type RiskAcceptance } from '../../common/problems/rollout-risks.ts';
 import { buildStopFacts, type StopFacts, type StopMember } from '../../hold/checks/stop-facts.ts';
 import type { DiagnosedMember, EnsembleDiagnosis } from '../diagnose/analyze/schema.ts';
 import type { EnsembleInspectionResult } from '../diagnose/inspect.ts';
 import { type AccessProblem, findAccessProblem } from './access-problems.ts';
 import { collectRolloutEvidence, findStatusGap } from './evidence.ts';
 import { getPodUid, type RolloutMemory } from './memory.ts';
-import { isAccepted, type RiskAcceptance } from './risks.ts';
 import { listFailedMembersOnUnknownPorts } from './unknown-ports.ts';
 
 export interface RolloutMember extends StopMember {

@@ -2,8 +2,8 @@
 
 import type { VoterList } from '../../agent/quorum/ensemble/voter-list.ts';
 import { isReadable, readDataReading } from '../../common/model/server-status.ts';
+import { SETTLE_MS } from '../../common/model/stop-checks.ts';
 import type { DataPresence } from '../../hold/checks/client-data.ts';
-import { SETTLE_MS } from '../../hold/checks/stop-facts.ts';
 import {
   findServerContainerState,
   type ParsedMemberData,

@@ -6,7 +6,7 @@ import {
   type StopCheck,
   toCheckResult,
 } from '../../common/model/stop-checks.ts';
-import { isAccepted, type RiskAcceptance } from './risks.ts';
+import { isAccepted, type RiskAcceptance } from '../../common/problems/rollout-risks.ts';
 import type { SidecarAnswer } from './sidecar-veto.ts';
 import type { RolloutPod } from './state.ts';
 

@@ -1,6 +1,7 @@
 /** Refuses a stop that has passed its checks only because some of them could not be made. */
+
+import { isAccepted } from '../../common/problems/rollout-risks.ts';
 import { describeUnreadStatus, type Refusal } from './refusals.ts';
-import { isAccepted } from './risks.ts';
 import { isLeftOut, type RolloutPodSelection } from './selection.ts';
 import type { RolloutPod, RolloutState } from './state.ts';
 

@@ -3,6 +3,7 @@
 import { getVoterState } from '../../agent/quorum/ensemble/member-facts.ts';
 import { mayHaveQuorum } from '../../agent/quorum/ensemble/quorum-model.ts';
 import { blocksStop } from '../../common/model/stop-checks.ts';
+import { isAccepted } from '../../common/problems/rollout-risks.ts';
 import { assessStop } from '../../hold/checks/assess-stop.ts';
 import { findAccessRefusal } from './access-refusal.ts';
 import { describeLostRedundancy, findDataRefusal, planHandover } from './data-plan.ts';
@@ -17,7 +18,7 @@ import {
   type Refusal,
 } from './refusals.ts';
 import { findCreationBlocker, findUnprovenReplacement } from './revision-guard.ts';
-import { isAccepted, offerRisks } from './risks.ts';
+import { offerRisks } from './risks.ts';
 import {
   isLeftOut,
   isPodSelected,

@@ -1,13 +1,14 @@
 /** Finds the situations in which waiting cannot help, so that `rollout` stops at once. */
 
+import { formatRefusalRemedy } from '../../common/problems/refusal-remedies.ts';
 import type { RolloutRisk } from '../../common/problems/rollout-risks.ts';
+import { isAccepted } from '../../common/problems/rollout-risks.ts';
 import { joinStepsWithCommands } from '../../common/problems/steps.ts';
 import { joinWithAnd } from '../../common/util/pure/lists.ts';
 import { quoteShellArgument } from '../../common/util/pure/shell.ts';
 import type { DiagnosedProblem } from '../diagnose/analyze/schema.ts';
-import { formatRefusalRemedy } from './refusal-remedies.ts';
 import { findCreationBlocker, lacksJoinEvidence } from './revision-guard.ts';
-import { isAccepted, offerRisks } from './risks.ts';
+import { offerRisks } from './risks.ts';
 import { isLeftOut, type RolloutPodSelection } from './selection.ts';
 import type { RolloutPod, RolloutState } from './state.ts';
 

@@ -1,6 +1,7 @@
 /** Carries out a confirmed plan: it repeats the inspection, and takes one step at a time. */
 
 import { UsageError } from '../../common/input/usage-error.ts';
+import { isAccepted } from '../../common/problems/rollout-risks.ts';
 import { joinWithAnd } from '../../common/util/pure/lists.ts';
 import { type RolloutClusterClient, returnUsageErrorOrRethrow } from './cluster.ts';
 import { consultSidecar } from './consult-sidecar.ts';
@@ -20,7 +21,7 @@ import { compareWithPlan } from './preflight/notes.ts';
 import type { Preflight } from './preflight/obstacles.ts';
 import { explainBlockedRepair } from './refusals.ts';
 import { reviseRecord } from './revision-guard.ts';
-import { isAccepted, omitRiskOffers } from './risks.ts';
+import { omitRiskOffers } from './risks.ts';
 import { isLeftOut, listPodsToReplace, type RolloutPodSelection } from './selection.ts';
 import { createStabilityTimer } from './stability.ts';
 import type { RolloutPod, RolloutState } from './state.ts';

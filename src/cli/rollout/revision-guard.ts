@@ -6,8 +6,8 @@
 import { mayHaveQuorum } from '../../agent/quorum/ensemble/quorum-model.ts';
 import { isQuorum } from '../../agent/quorum/ensemble/voter-list.ts';
 import { holdsShards } from '../../common/model/profile.ts';
+import { isAccepted } from '../../common/problems/rollout-risks.ts';
 import type { RolloutRecord } from './record.ts';
-import { isAccepted } from './risks.ts';
 import { isLeftOut, isPodSelected, type RolloutPodSelection } from './selection.ts';
 import type { RolloutPod, RolloutState } from './state.ts';
 

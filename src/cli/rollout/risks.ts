@@ -1,8 +1,5 @@
 /** Interprets `--accept-risk`, and offers it in messages. */
 import type { RolloutRisk } from '../../common/problems/rollout-risks.ts';
-import type { RolloutSettings } from './settings.ts';
-
-export type RiskAcceptance = Pick<RolloutSettings, 'acceptedRisks'>;
 
 /** What a person may lose by accepting a risk whose message does not say so itself. */
 const COSTS: Readonly<Partial<Record<RolloutRisk, string>>> = {
@@ -13,11 +10,6 @@ const COSTS: Readonly<Partial<Record<RolloutRisk, string>>> = {
   'pod-rejected': 'evict a member that cannot return',
   'sidecar-objects': 'cost the quorum, because it skips all checks of the sidecars',
 };
-
-/** A check or a refusal without a risk cannot be overridden. */
-export function isAccepted({ acceptedRisks }: RiskAcceptance, risk: RolloutRisk | null): boolean {
-  return risk !== null && acceptedRisks.includes(risk);
-}
 
 /** Returns a phrase that starts with a verb, and that belongs at the end of a message. */
 export function offerRisks(...risks: readonly RolloutRisk[]): string {

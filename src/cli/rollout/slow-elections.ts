@@ -1,7 +1,8 @@
 /** Refuses to evict a leader whose successor the service mesh would keep from serving. */
+
+import { isAccepted } from '../../common/problems/rollout-risks.ts';
 import { joinStepsWithCommands } from '../../common/problems/steps.ts';
 import type { Refusal } from './refusals.ts';
-import { isAccepted } from './risks.ts';
 import { listPodsToReplace, type RolloutPodSelection } from './selection.ts';
 import type { RolloutState } from './state.ts';
 

@@ -4,8 +4,8 @@
  */
 
 import { mayHaveQuorum } from '../../agent/quorum/ensemble/quorum-model.ts';
+import { MAX_ELECTION_MS } from '../../common/model/stop-checks.ts';
 import { formatDuration } from '../../common/util/pure/duration.ts';
-import { MAX_ELECTION_MS } from '../../hold/checks/stop-facts.ts';
 import type { RolloutState } from './state.ts';
 import { actsOnPod, type RolloutStep } from './step.ts';
 

@@ -5,6 +5,7 @@ import {
   type Listener,
   MAX_LISTENING_SOCKETS_FOR_DETECTION,
 } from '../../agent/config/listening-ports.ts';
+import { getBuiltInProfile } from '../../agent/config/profile-names.ts';
 import type { ProfileDetectionSettings, ScanCommandSettings } from '../../agent/config/settings.ts';
 import { listObservers } from '../../agent/loop/current-members.ts';
 import { describeMatch, recognizeSystem } from '../../agent/loop/recognize-system.ts';
@@ -18,7 +19,6 @@ import {
 } from '../../agent/sockets/proc.ts';
 import { createCpuMeter } from '../../agent/sockets/timing.ts';
 import { describeFileError, UsageError } from '../../common/input/usage-error.ts';
-import { getBuiltInProfile } from '../../common/input/values.ts';
 import { buildEnsembleStatusDocument } from '../../common/model/ensemble.ts';
 import type { Observation } from '../../common/model/observation.ts';
 import type { HostReport, Report } from '../../common/model/report.ts';

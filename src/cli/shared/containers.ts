@@ -1,4 +1,4 @@
-import { DETECTION_RULES } from '../../systems/cli.ts';
+import { CLI_RULES } from '../../systems/cli.ts';
 import type { ContainerMatcher } from '../../systems/shared/detection.ts';
 
 /**
@@ -14,7 +14,7 @@ export const ADMIN_PORT_BY_MESH_CONTAINER: ReadonlyMap<string, number | null> = 
 ]);
 
 /**
- * The fields of a container spec that are used to detect which clustered system, such as etcd, it
+ * The fields of a container spec that are used to detect which clustered system it
  * runs.
  */
 export interface ContainerSummary {
@@ -27,7 +27,7 @@ export interface ContainerSummary {
 
 type SystemDetectionFromContainers =
   /**
-   * Exactly one system matches. `by` tells the user what identified it, such as `image etcd:3.5`.
+   * Exactly one system matches. `by` tells the user what identified it, such as `image NAME:3.5`.
    */
   | {
       readonly kind: 'known';
@@ -42,15 +42,15 @@ type SystemDetectionFromContainers =
   | { readonly kind: 'several'; readonly profiles: readonly string[] };
 
 /**
- * Detects which clustered system, such as etcd, a pod runs. Images and commands take precedence
+ * Detects which clustered system a pod runs. Images and commands take precedence
  * over container ports.
  */
 export function detectSystemFromContainers(
   containers: readonly ContainerSummary[],
 ): SystemDetectionFromContainers {
   const found = containers.flatMap((container) =>
-    [...DETECTION_RULES].flatMap(([profile, { containers: matchers }]) =>
-      matchers
+    [...CLI_RULES].flatMap(([profile, { detection }]) =>
+      detection.containers
         .filter((matcher) => matchesContainer(matcher, container))
         .map((matcher) => ({ profile, matcher, container })),
     ),
@@ -71,10 +71,10 @@ export function detectSystemFromContainers(
   };
 }
 
-/** Returns true if the container runs the clustered system named by `profile`, such as `etcd`. */
+/** Returns true if the container runs the clustered system named by `profile`. */
 export function isContainerRunningSystem(profile: string, container: ContainerSummary): boolean {
   return (
-    DETECTION_RULES.get(profile)?.containers.some((matcher) =>
+    CLI_RULES.get(profile)?.detection.containers.some((matcher) =>
       matchesContainer(matcher, container),
     ) === true
   );
@@ -82,7 +82,7 @@ export function isContainerRunningSystem(profile: string, container: ContainerSu
 
 /** Returns true if the container runs the system's program, in whichever mode it is configured. */
 export function isContainerRunningProgram(profile: string, container: ContainerSummary): boolean {
-  const matchers = DETECTION_RULES.get(profile)?.program ?? [];
+  const matchers = CLI_RULES.get(profile)?.detection.program ?? [];
   return matchers.some((matcher) => matchesContainer(matcher, container));
 }
 
@@ -91,15 +91,16 @@ export function isContainerRunningDataServer(
   profile: string,
   container: ContainerSummary,
 ): boolean {
-  return Object.values(DETECTION_RULES.get(profile)?.ports ?? {}).some(({ neighbor = [] }) =>
+  return Object.values(CLI_RULES.get(profile)?.detection.ports ?? {}).some(({ neighbor = [] }) =>
     neighbor.some((matcher) => matchesContainer(matcher, container)),
   );
 }
 
 /** Returns true if the image's start script is known to need a Service that hides unready pods. */
 export function hasServiceLookupInImage({ image, text }: ContainerSummary): boolean {
-  return [...DETECTION_RULES.values()].some(
-    ({ serviceLookup }) => serviceLookup?.image.test(image) || serviceLookup?.text.test(text),
+  return [...CLI_RULES.values()].some(
+    ({ detection: { serviceLookup } }) =>
+      serviceLookup?.image.test(image) || serviceLookup?.text.test(text),
   );
 }
 

@@ -1,14 +1,14 @@
+import type { PortOverride } from '../../common/model/profile.ts';
 import { listConfigurablePorts, type Profile } from '../../common/model/profile.ts';
 import type { VoterWeight } from '../../common/model/vote-weights.ts';
 import { groupBy } from '../../common/util/pure/collections.ts';
-import { DETECTION_RULES } from '../../systems/cli.ts';
-import type { PortOverride } from '../../systems/index.ts';
+import { CLI_RULES } from '../../systems/cli.ts';
 import type { DetectionRules } from '../../systems/shared/detection.ts';
 import { type ContainerSummary, matchesContainer } from './containers.ts';
 
 /**
  * A server setting from an environment variable, an argument or a configuration file. The key is
- * normalized to lower case with dots, so `ETCD_LISTEN_PEER_URLS` and `--listen-peer-urls` both end
+ * normalized to lower case with dots, so `APP_LISTEN_PEER_URLS` and `--listen-peer-urls` both end
  * in `listen.peer.urls`.
  */
 export interface ServerConfigSetting {
@@ -21,7 +21,7 @@ export interface ServerConfigSetting {
 }
 
 function getDetectionRules(profile: string): DetectionRules {
-  return DETECTION_RULES.get(profile) ?? { containers: [], ports: {} };
+  return CLI_RULES.get(profile)?.detection ?? { containers: [], ports: {} };
 }
 
 /** A port as a container declares it. */
@@ -209,7 +209,7 @@ interface DeclaredVoters {
   /** True if `listed` contains all voting members, and false if it may contain only seed nodes. */
   readonly isComplete: boolean;
   /**
-   * The number of voting members according to a server setting such as Consul's `bootstrap_expect`,
+   * The number of voting members according to a server setting such as `bootstrap_expect`,
    * or null if there is no such setting.
    */
   readonly expected: number | null;
@@ -248,7 +248,7 @@ function parseVoters(profile: string, settings: readonly ServerConfigSetting[]):
 }
 
 /**
- * Describes the setting that makes a server a non-voter, such as `KAFKA_PROCESS_ROLES is broker`.
+ * Describes the setting that makes a server a non-voter, such as `PROCESS_ROLES is broker`.
  * Returns null if there is none.
  */
 export function findNonVoterSetting(

@@ -149,3 +149,43 @@ export function listOptionalDataPorts({ ports }: Profile): number[] {
     ? clients.flatMap((spec) => spec.ports)
     : [];
 }
+
+/**
+ * Port numbers that replace a system's defaults, keyed by the port's purpose (role), such as
+ * `client`.
+ */
+export type PortOverride = ReadonlyMap<string, readonly number[]>;
+
+/** Formats ports as a value for `--ports`. Returns null if there are none. */
+export function formatPorts(ports: PortOverride): string | null {
+  const text = [...ports].map(([role, numbers]) => `${role}=${numbers.join('+')}`).join(',');
+  return text === '' ? null : text;
+}
+
+/**
+ * Returns a copy of the profile in which `override` replaces the default port numbers. Port names
+ * (roles) that the profile does not define are ignored.
+ */
+export function overridePorts(profile: Profile, override: PortOverride): Profile {
+  const numbers = new Map(
+    listConfigurablePorts(profile).map(({ role, ports }) => [role, override.get(role) ?? ports]),
+  );
+  const ports = profile.ports.map((spec) => ({
+    ...spec,
+    ports: numbers.get(spec.role) ?? spec.ports,
+  }));
+  const { quorum } = profile;
+  const relayPort = ports.some(({ role }) => role === OBSERVER_RELAY_PORT_ROLE)
+    ? undefined
+    : numbers.get(OBSERVER_RELAY_PORT_ROLE)?.[0];
+  if (quorum.kind !== 'hub' || relayPort === undefined) return { ...profile, ports };
+  // Followers can relay commits to observers on `observerMasterPort`. That port is
+  // monitored like the leader's quorum port, because both use the same protocol and heartbeats.
+  return {
+    ...profile,
+    quorum: { ...quorum, relayPort },
+    ports: ports.map((spec) =>
+      spec.role === quorum.port ? { ...spec, ports: [...spec.ports, relayPort] } : spec,
+    ),
+  };
+}

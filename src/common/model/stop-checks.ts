@@ -137,3 +137,17 @@ export interface StopRequirements {
   /** True if a restarted server serves for a while before it votes again. */
   readonly rejoinsWithoutVote: boolean;
 }
+
+/**
+ * How long a change needs to reach every observer. A recovered voter must keep working for this long
+ * before a stop may rely on its vote, and an observation of this age is no longer current.
+ */
+export const SETTLE_MS = 5_000;
+/** The longest time that an election takes, which it reaches behind a service mesh. */
+export const MAX_ELECTION_MS = 60_000;
+
+/** Returns the outcome that objects most, or undefined if all have passed. */
+export function pickWorst(outcomes: readonly (CheckOutcome | null)[]): CheckOutcome | undefined {
+  const open = outcomes.filter((one) => one !== null).filter(({ kind }) => kind !== 'passed');
+  return open.find(({ kind }) => kind === 'failed') ?? open.find(blocksStop) ?? open[0];
+}

@@ -28,3 +28,12 @@ export const ROLLOUT_RISKS = [
 ] as const;
 
 export type RolloutRisk = (typeof ROLLOUT_RISKS)[number];
+
+export interface RiskAcceptance {
+  readonly acceptedRisks: readonly RolloutRisk[];
+}
+
+/** A check or a refusal without a risk cannot be overridden. */
+export function isAccepted({ acceptedRisks }: RiskAcceptance, risk: RolloutRisk | null): boolean {
+  return risk !== null && acceptedRisks.includes(risk);
+}

@@ -13,14 +13,14 @@ import {
   isStopSafe,
   joinReasons,
   leaveCheckUnknown,
+  MAX_ELECTION_MS,
+  SETTLE_MS,
   type StopCheck,
 } from '../../common/model/stop-checks.ts';
 import type { MemberRole, StopRelease } from '../../common/model/vocabulary.ts';
 import { assessStop } from './assess-stop.ts';
 import {
   buildStopFacts,
-  MAX_ELECTION_MS,
-  SETTLE_MS,
   type StopEvidence,
   type StopFacts,
   type StopMember,

@@ -16,15 +16,8 @@ import type {
 import type { VoteEvidence } from '../../common/model/vocabulary.ts';
 import type { DataPresence } from './client-data.ts';
 
-/**
- * How long a change needs to reach every observer. A recovered voter must keep working for this long
- * before a stop may rely on its vote, and an observation of this age is no longer current.
- */
-export const SETTLE_MS = 5_000;
 /** How long a stop and a silent peer are remembered. It is Kubernetes' default grace period. */
 export const MEMORY_MS = 30_000;
-/** The longest time that an election takes, which it reaches behind a service mesh. */
-export const MAX_ELECTION_MS = 60_000;
 
 /** What a caller has observed about one member itself, as opposed to what other members say about it. */
 export interface MemberEvidence {

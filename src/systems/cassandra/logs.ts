@@ -10,7 +10,7 @@ import {
   LONG_PAUSES,
 } from '../shared/logs/common.ts';
 import { ZTUNNEL_SIGNATURES } from '../shared/logs/ztunnel.ts';
-import { GUIDES } from '../shared/recovery-guides.ts';
+import { CASSANDRA_GUIDES } from './guides.ts';
 
 const STARTED = /Configuration location:/.source;
 
@@ -87,7 +87,7 @@ export const CASSANDRA_LOG_RULES: LogRules = {
       pattern: /already exists, cancelling join/.source,
       title: 'the ring already has a node with this address',
       cause: 'This node lost its data, or its pod received the IP address of another node.',
-      remedy: `Find the faulty side first: look up the host ID of the address with nodetool status on a working node. If it belongs to another pod, recreate this pod to get a new address. If this node has lost its volume, try to restore that volume. Otherwise back up the other nodes, and follow Cassandra's procedure for a dead node (${GUIDES.cassandraReplaceNode}).`,
+      remedy: `Find the faulty side first: look up the host ID of the address with nodetool status on a working node. If it belongs to another pod, recreate this pod to get a new address. If this node has lost its volume, try to restore that volume. Otherwise back up the other nodes, and follow Cassandra's procedure for a dead node (${CASSANDRA_GUIDES.replaceNode}).`,
       suspected: true,
     },
     // GossipDigestSynVerbHandler logs this warning on the node that receives the gossip.

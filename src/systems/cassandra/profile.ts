@@ -1,6 +1,7 @@
 import type { Profile } from '../../common/model/profile.ts';
 import { DEFAULT_TROUBLESHOOTING_HINTS, definePort } from '../shared/profile.ts';
-import { GUIDES } from '../shared/recovery-guides.ts';
+import type { System } from '../shared/system.ts';
+import { CASSANDRA_GUIDES } from './guides.ts';
 
 /**
  * A Cassandra node opens three one-way connections to each peer at start-up, for urgent, small and
@@ -29,8 +30,8 @@ export const cassandra: Profile = {
     memberList: 'the seeds in cassandra.yaml',
     ...DEFAULT_TROUBLESHOOTING_HINTS,
     givesUp: 'when its failure detector marks the others as down (phi_convict_threshold)',
-    recoveryGuide: GUIDES.cassandraReplaceNode,
-    replacementGuide: GUIDES.cassandraReplaceNode,
+    recoveryGuide: CASSANDRA_GUIDES.replaceNode,
+    replacementGuide: CASSANDRA_GUIDES.replaceNode,
     withoutQuorum:
       'The Cassandra nodes do not reach one another: queries that need more than one replica fail.',
     rolloutWithClientData:
@@ -41,4 +42,12 @@ export const cassandra: Profile = {
     'the storage and native transport ports are open, and at least one peer responds if the node has any',
   rolloutCheckedAgainst: '5.0',
   checkedAgainst: 'real servers, 5.0.6 from Maven Central',
+};
+
+export const CASSANDRA_SIDECAR: System['sidecar'] = {
+  profile: cassandra,
+  listening: [['client', 'storage']],
+  defaultUser: 'cassandra',
+  outageRemedies: {},
+  exportedStatusQueries: [],
 };

@@ -1,6 +1,7 @@
 import type { Profile } from '../../common/model/profile.ts';
 import { DEFAULT_TROUBLESHOOTING_HINTS, definePort } from '../shared/profile.ts';
-import { GUIDES } from '../shared/recovery-guides.ts';
+import type { System } from '../shared/system.ts';
+import { CLICKHOUSE_KEEPER_GUIDES } from './guides.ts';
 
 /**
  * ClickHouse Keeper uses NuRaft (`raft_configuration` in `programs/keeper/keeper_config.xml`). The
@@ -29,8 +30,8 @@ export const clickhouseKeeper: Profile = {
     staleAddress:
       'Use pod names instead of IP addresses as the hostname in raft_configuration, because Keeper resolves a name for each connection.',
     givesUp: 'after an election timeout without a heartbeat (1 to 2 s)',
-    recoveryGuide: GUIDES.clickhouseKeeperRecovery,
-    replacementGuide: GUIDES.clickhouseKeeperReconfiguration,
+    recoveryGuide: CLICKHOUSE_KEEPER_GUIDES.recovery,
+    replacementGuide: CLICKHOUSE_KEEPER_GUIDES.reconfiguration,
     withoutQuorum:
       'Keeper has no leader: it serves no client, and replicated tables of ClickHouse turn read-only.',
   },
@@ -38,4 +39,33 @@ export const clickhouseKeeper: Profile = {
   ready:
     'the server is the leader and is connected to a majority, or has a working connection to the leader',
   checkedAgainst: null,
+};
+
+export const CLICKHOUSE_KEEPER_SIDECAR: System['sidecar'] = {
+  profile: clickhouseKeeper,
+  listening: [['client', 'raft']],
+  // Altinity's operator puts the metrics on this port.
+  extraPorts: [7000],
+  distributions: [
+    {
+      name: "ClickHouse's operator",
+      ports: { client: [2181, 2281], raft: [9234] },
+      detectedBy: [
+        [2181, 9234],
+        [2281, 9234],
+      ],
+    },
+    {
+      name: "Altinity's operator",
+      ports: { client: [2181, 2281, 9181], raft: [9444] },
+      detectedBy: [
+        [2181, 9444],
+        [2281, 9444],
+        [9181, 9444],
+      ],
+    },
+  ],
+  defaultUser: null,
+  outageRemedies: {},
+  exportedStatusQueries: [],
 };

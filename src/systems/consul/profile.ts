@@ -1,6 +1,7 @@
 import type { Profile } from '../../common/model/profile.ts';
 import { DEFAULT_TROUBLESHOOTING_HINTS, definePort } from '../shared/profile.ts';
-import { GUIDES } from '../shared/recovery-guides.ts';
+import type { System } from '../shared/system.ts';
+import { CONSUL_GUIDES } from './guides.ts';
 
 /**
  * Consul servers run hashicorp/raft on the server port. The leader dials each follower for
@@ -31,8 +32,8 @@ export const consul: Profile = {
     staleAddress:
       'Run consul operator raft list-peers -stale to see the stored addresses. Consul updates an address when the server rejoins with the same node ID.',
     givesUp: 'after an election timeout without a heartbeat (1 to 2 s, times raft_multiplier)',
-    recoveryGuide: GUIDES.consulRecovery,
-    replacementGuide: GUIDES.consulReplaceServer,
+    recoveryGuide: CONSUL_GUIDES.recovery,
+    replacementGuide: CONSUL_GUIDES.replaceServer,
     withoutQuorum:
       'Consul has no leader: it refuses writes and consistent reads; stale reads and DNS keep working.',
     rolloutWithoutStatus:
@@ -68,4 +69,12 @@ export const consul: Profile = {
   ready:
     'the server is the leader and is connected to a majority, or has a working connection to the leader',
   checkedAgainst: 'real servers, 1.7.3 from conda-forge',
+};
+
+export const CONSUL_SIDECAR: System['sidecar'] = {
+  profile: consul,
+  listening: [['server']],
+  defaultUser: null,
+  outageRemedies: {},
+  exportedStatusQueries: [0x8ab79aad, 0x754009bd],
 };

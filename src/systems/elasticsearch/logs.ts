@@ -11,7 +11,7 @@ import {
   OUTAGE,
 } from '../shared/logs/common.ts';
 import { ZTUNNEL_SIGNATURES } from '../shared/logs/ztunnel.ts';
-import { GUIDES } from '../shared/recovery-guides.ts';
+import { ELASTICSEARCH_GUIDES } from './guides.ts';
 
 /** The words with which ClusterFormationFailureHelper says that no node is missing. */
 const QUORUM_DISCOVERED = /which is a quorum|have discovered possible quorum/.source;
@@ -63,7 +63,7 @@ export function createSearchLogRules(nodeTool: string): LogRules {
         ...defineRebuild({
           before:
             'Find the faulty side first: compare cluster_uuid in GET / and _cat/indices on every node. If the master nodes lost their data, restore their volumes.',
-          recovery: `Empty no node while an index is red or missing, because that node may have the only copy of a shard. If the original volumes are gone, follow Elasticsearch's procedure completely, with the program ${nodeTool} (${GUIDES.elasticsearchNodeTool}).`,
+          recovery: `Empty no node while an index is red or missing, because that node may have the only copy of a shard. If the original volumes are gone, follow Elasticsearch's procedure completely, with the program ${nodeTool} (${ELASTICSEARCH_GUIDES.nodeTool}).`,
         }),
         onlyWhileOut: true,
         suspected: true,
@@ -157,3 +157,5 @@ export function createSearchLogRules(nodeTool: string): LogRules {
     ],
   };
 }
+
+export const ELASTICSEARCH_LOG_RULES: LogRules = createSearchLogRules('elasticsearch-node');

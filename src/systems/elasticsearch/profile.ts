@@ -1,7 +1,14 @@
 import type { HttpStatusQuery, Profile } from '../../common/model/profile.ts';
-import { formatOutageRemedies } from '../shared/outage-remedies.ts';
-import { DEFAULT_TROUBLESHOOTING_HINTS, definePort } from '../shared/profile.ts';
-import { GUIDES } from '../shared/recovery-guides.ts';
+import type { OutageRemedies } from '../shared/profile.ts';
+import { DEFAULT_TROUBLESHOOTING_HINTS, definePort, joinRemedies } from '../shared/profile.ts';
+import type { System } from '../shared/system.ts';
+import { ELASTICSEARCH_GUIDES } from './guides.ts';
+
+export const SEARCH_OUTAGE_REMEDIES = {
+  'disk-watermark':
+    'Free disk space or enlarge the volumes (`GET /_cat/allocation`), and the indices become writable by themselves.',
+  'cluster-read-only': 'Remove a `cluster.blocks` setting through `/_cluster/settings`.',
+} satisfies OutageRemedies;
 
 /**
  * Elasticsearch 9.2 and later always read the local cluster state, and log a deprecation for the
@@ -107,10 +114,10 @@ export const elasticsearch: Profile = {
     staleAddress:
       "Wait until Java's cache of the old address has expired (es.networkaddress.cache.ttl, 60 s by default).",
     givesUp: 'after three failed checks of 10 s each (cluster.fault_detection)',
-    recoveryGuide: GUIDES.elasticsearchNodeTool,
-    replacementGuide: GUIDES.elasticsearchAddNode,
+    recoveryGuide: ELASTICSEARCH_GUIDES.nodeTool,
+    replacementGuide: ELASTICSEARCH_GUIDES.addNode,
     withoutQuorum: 'Elasticsearch has no elected master: it refuses writes and changes to indices.',
-    acceptWorkAgain: formatOutageRemedies('disk-watermark', 'cluster-read-only'),
+    acceptWorkAgain: joinRemedies(SEARCH_OUTAGE_REMEDIES),
     rejectedLogin:
       'Define the user in the file realm (the files users and users_roles), and its role in roles.yml. A node that has not joined its cluster cannot read the security index, so it rejects a user that was created through the API, and its pod can be ready although it does not serve.',
     rolloutWithoutStatus:
@@ -249,4 +256,15 @@ export const elasticsearch: Profile = {
     'the node is connected in both directions to a majority of the master-eligible nodes, and its HTTP port is open',
   rolloutCheckedAgainst: '9.5',
   checkedAgainst: 'real servers, 8.19.21 and 9.5.3 from Maven Central',
+};
+
+export const ELASTICSEARCH_SIDECAR: System['sidecar'] = {
+  profile: elasticsearch,
+  listening: [['http', 'transport']],
+  defaultUser: 'elastic',
+  outageRemedies: SEARCH_OUTAGE_REMEDIES,
+  exportedStatusQueries: [
+    0x5ee3d9e3, 0x2f937036, 0x169e4e24, 0x88999fd5, 0xe349e984, 0xf14d8e63, 0x91771522, 0x4dbfadb6,
+    0xd100ba61,
+  ],
 };

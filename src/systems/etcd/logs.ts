@@ -19,8 +19,9 @@ import {
 } from '../shared/logs/common.ts';
 import { createComparison } from '../shared/logs/comparison.ts';
 import { ZTUNNEL_SIGNATURES } from '../shared/logs/ztunnel.ts';
-import { formatOutageRemedies } from '../shared/outage-remedies.ts';
-import { GUIDES } from '../shared/recovery-guides.ts';
+import { joinRemedies } from '../shared/profile.ts';
+import { ETCD_GUIDES } from './guides.ts';
+import { ETCD_OUTAGE_REMEDIES } from './profile.ts';
 
 /**
  * Without a quorum, the member list cannot change. An empty member with the state `existing` keeps its ID and
@@ -40,7 +41,7 @@ const REJOIN: Steps = [
   createStep('restart', 'Restart only {pod}.'),
   createStep(
     'note',
-    `If it does not rejoin, follow etcd's disaster recovery (${GUIDES.etcdRecovery}).`,
+    `If it does not rejoin, follow etcd's disaster recovery (${ETCD_GUIDES.recovery}).`,
     { requires: ['no-quorum'] },
   ),
 ];
@@ -61,13 +62,13 @@ const COMPARE_COPIES = createComparison({
     'has_revision() { own=$(revision "$1") && kept=$(revision "$2") && { [ "$own" -le "$kept" ] || fail "$1 has the revision $own, but $2 ends at $kept."; }; }',
     'is_contained() { has_revision "$1" "$2" && { last=$(entries "$1" | tail -1 | grep .) || fail "The log of $1 has no readable entry."; } && { entries "$2" | grep -qxF "$last" || fail "The last two logs of $2 lack the last entry of $1."; }; }',
   ],
-  otherwise: `Empty no member, keep the copies, and follow etcd's disaster recovery with the copy that has the newest data (${GUIDES.etcdRecovery}).`,
+  otherwise: `Empty no member, keep the copies, and follow etcd's disaster recovery with the copy that has the newest data (${ETCD_GUIDES.recovery}).`,
 });
 
 /** Before 3.5.30 and 3.6.11, `mayAddMember` (etcdserver/server.go) requires a connection to every voter, but a removal does not. */
 const CHECK_OTHER_MEMBERS = createStep(
   'check-members',
-  `Continue only if every member other than {pod} works, as etcdctl endpoint health --cluster shows, because etcd may otherwise refuse to add {pod} again. Bring the others back first. If that is impossible, change nothing yet, and follow etcd's guide to reconfiguration (${GUIDES.etcdReplaceMember}).`,
+  `Continue only if every member other than {pod} works, as etcdctl endpoint health --cluster shows, because etcd may otherwise refuse to add {pod} again. Bring the others back first. If that is impossible, change nothing yet, and follow etcd's guide to reconfiguration (${ETCD_GUIDES.replaceMember}).`,
   { requires: ['quorum'] },
 );
 
@@ -76,7 +77,7 @@ function defineReplacement(first: Steps, before?: string) {
     ...(before !== undefined && { before }),
     quorumCheck: 'etcdctl endpoint health must succeed on them',
     repair: [...first, CHECK_OTHER_MEMBERS, ...REJOIN],
-    recovery: `Follow etcd's disaster recovery (${GUIDES.etcdRecovery}).`,
+    recovery: `Follow etcd's disaster recovery (${ETCD_GUIDES.recovery}).`,
   });
 }
 
@@ -136,7 +137,7 @@ export const ETCD_LOG_RULES: LogRules = {
           VOLUME_REPAIR_HINT,
           createStep(
             'follow-guide',
-            `Follow etcd's procedure for a new member (${GUIDES.etcdAddMember}).`,
+            `Follow etcd's procedure for a new member (${ETCD_GUIDES.addMember}).`,
           ),
         ]),
       ),
@@ -183,7 +184,7 @@ export const ETCD_LOG_RULES: LogRules = {
       cause: 'etcd raised the NOSPACE alarm and rejects writes.',
       ...defineSteps(
         RESTORE_QUORUM_FIRST,
-        createStep('follow-guide', formatOutageRemedies('database-full'), { requires: ['quorum'] }),
+        createStep('follow-guide', joinRemedies(ETCD_OUTAGE_REMEDIES), { requires: ['quorum'] }),
       ),
       changesData: true,
       persistent: true,

@@ -1,7 +1,12 @@
 import type { Profile } from '../../common/model/profile.ts';
-import { formatOutageRemedies } from '../shared/outage-remedies.ts';
-import { DEFAULT_TROUBLESHOOTING_HINTS, definePort } from '../shared/profile.ts';
-import { GUIDES } from '../shared/recovery-guides.ts';
+import type { OutageRemedies } from '../shared/profile.ts';
+import { DEFAULT_TROUBLESHOOTING_HINTS, definePort, joinRemedies } from '../shared/profile.ts';
+import type { System } from '../shared/system.ts';
+import { ETCD_GUIDES } from './guides.ts';
+
+export const ETCD_OUTAGE_REMEDIES = {
+  'database-full': `Save a snapshot, because freeing space discards the history of the keys. Then follow etcd's procedure for the space quota (${ETCD_GUIDES.spaceQuota}). If the data still needs the space, raise \`--quota-backend-bytes\`.`,
+} satisfies OutageRemedies;
 
 const NOSPACE_WARNING =
   'the database has reached its quota (alarm NOSPACE), so the server rejects writes';
@@ -33,9 +38,9 @@ export const etcd: Profile = {
       'If a peer URL contains an IP address, replace it with a DNS name while the cluster has a quorum: etcdctl member update ID --peer-urls=https://NAME:2380.',
     staleAddressNeedsQuorum: true,
     givesUp: 'after its election timeout (--election-timeout, 1 s by default)',
-    acceptWorkAgain: formatOutageRemedies('database-full'),
-    recoveryGuide: GUIDES.etcdRecovery,
-    replacementGuide: GUIDES.etcdReplaceMember,
+    acceptWorkAgain: joinRemedies(ETCD_OUTAGE_REMEDIES),
+    recoveryGuide: ETCD_GUIDES.recovery,
+    replacementGuide: ETCD_GUIDES.replaceMember,
     withoutQuorum: 'etcd refuses writes and linearizable reads.',
   },
   status: {
@@ -116,4 +121,12 @@ export const etcd: Profile = {
     'the member is connected in both directions to a majority of the voters, and its client port is open',
   rolloutCheckedAgainst: '3.4',
   checkedAgainst: "real servers, Debian's 3.4 and 3.7.3 from its Go module",
+};
+
+export const ETCD_SIDECAR: System['sidecar'] = {
+  profile: etcd,
+  listening: [['client', 'peer']],
+  defaultUser: 'root',
+  outageRemedies: ETCD_OUTAGE_REMEDIES,
+  exportedStatusQueries: [0x4b07977e, 0x285cd737, 0x855613b1, 0x84ee3665, 0xb618c507],
 };

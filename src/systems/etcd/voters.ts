@@ -1,21 +1,9 @@
 import { createStep, type Step } from '../../common/problems/steps.ts';
 import { quoteShellArgument } from '../../common/util/pure/shell.ts';
+import type { UnstartedVoter } from '../shared/system.ts';
 
-interface UnstartedVoter {
-  /** The name of the pod that the voter would have. */
-  readonly name: string;
-  /** The start of a command that runs a program in the container of a working member. */
-  readonly exec: string;
-  /** The steps that add the voter's pod to the StatefulSet. */
-  readonly scaling: readonly Step[];
-}
-
-/** Returns the steps for a voter that was registered but never started, or null if the system has no such voters. */
-export function listUnstartedVoterSteps(
-  profile: string,
-  { name, exec, scaling }: UnstartedVoter,
-): Step[] | null {
-  if (profile !== 'etcd') return null;
+/** Returns the steps for a voter that was registered but never started. */
+export function listUnstartedVoterSteps({ name, exec, scaling }: UnstartedVoter): Step[] {
   // A member that has run is listed as started. The command then gets no ID, and removes nothing.
   const entry = quoteShellArgument(`, unstarted, .*//${name}[.:]`);
   const id = `"$(${exec} etcdctl member list | grep ${entry} | cut -d, -f1)"`;

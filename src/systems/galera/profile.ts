@@ -1,6 +1,7 @@
 import type { Profile } from '../../common/model/profile.ts';
 import { DEFAULT_TROUBLESHOOTING_HINTS, definePort } from '../shared/profile.ts';
-import { GUIDES } from '../shared/recovery-guides.ts';
+import type { System } from '../shared/system.ts';
+import { GALERA_GUIDES } from './guides.ts';
 
 /**
  * Every two Galera nodes share one connection on the group port (`gcomm/src/gmcast.cpp`), on which
@@ -30,12 +31,20 @@ export const galera: Profile = {
     memberList: 'wsrep_cluster_address',
     ...DEFAULT_TROUBLESHOOTING_HINTS,
     givesUp: 'after evs.suspect_timeout (5 s by default)',
-    recoveryGuide: GUIDES.galeraBootstrap,
-    replacementGuide: GUIDES.galeraStateTransfer,
+    recoveryGuide: GALERA_GUIDES.bootstrap,
+    replacementGuide: GALERA_GUIDES.stateTransfer,
     withoutQuorum:
       'Every Galera node becomes non-primary and refuses queries with "WSREP has not yet prepared node for application use".',
   },
   ready:
     'the node is connected to a majority of the nodes on the group communication port, and its SQL port is open',
   checkedAgainst: "real servers, Debian's 26.4 with MariaDB 10.11",
+};
+
+export const GALERA_SIDECAR: System['sidecar'] = {
+  profile: galera,
+  listening: [['client', 'group']],
+  defaultUser: null,
+  outageRemedies: {},
+  exportedStatusQueries: [],
 };

@@ -1,5 +1,6 @@
 import type { Profile } from '../../common/model/profile.ts';
 import { DEFAULT_TROUBLESHOOTING_HINTS, definePort } from '../shared/profile.ts';
+import type { System } from '../shared/system.ts';
 
 /**
  * Hazelcast members send each other a heartbeat every 5 s and remove a member after 60 s of silence
@@ -32,4 +33,12 @@ export const hazelcast: Profile = {
   },
   ready: 'the member port is open, and at least one peer responds if the member has any',
   checkedAgainst: 'real servers, 5.7.0 from Maven Central',
+};
+
+export const HAZELCAST_SIDECAR: System['sidecar'] = {
+  profile: hazelcast,
+  listening: [['member']],
+  defaultUser: null,
+  outageRemedies: {},
+  exportedStatusQueries: [],
 };

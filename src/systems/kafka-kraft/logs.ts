@@ -8,7 +8,7 @@ import {
   OUTAGE,
 } from '../shared/logs/common.ts';
 import { ZTUNNEL_SIGNATURES } from '../shared/logs/ztunnel.ts';
-import { GUIDES } from '../shared/recovery-guides.ts';
+import { KAFKA_GUIDES } from './guides.ts';
 
 /**
  * The lines that show a working quorum. "Kafka Server started" is not one of them, because a
@@ -80,7 +80,7 @@ export const KAFKA_LOG_RULES: LogRules = {
         'The log directories have no meta.properties. The volume is new, or it is not mounted at log.dirs.',
       ...defineRebuild({
         before: 'Check first that the right volume is mounted at log.dirs and metadata.log.dir.',
-        recovery: `Do not format a controller until a majority of the controllers have all committed data, because topics can be lost. Follow Kafka's procedure for a lost disk (${GUIDES.kafkaReplaceDisk}). A new cluster, a broker and a dynamic quorum need the steps of the KRaft guide (${GUIDES.kafkaProvisioning}).`,
+        recovery: `Do not format a controller until a majority of the controllers have all committed data, because topics can be lost. Follow Kafka's procedure for a lost disk (${KAFKA_GUIDES.replaceDisk}). A new cluster, a broker and a dynamic quorum need the steps of the KRaft guide (${KAFKA_GUIDES.provisioning}).`,
       }),
     },
     {

@@ -1,6 +1,7 @@
 import type { Profile } from '../../common/model/profile.ts';
 import { DEFAULT_TROUBLESHOOTING_HINTS, definePort } from '../shared/profile.ts';
-import { GUIDES } from '../shared/recovery-guides.ts';
+import type { System } from '../shared/system.ts';
+import { KAFKA_GUIDES } from './guides.ts';
 
 /**
  * In KRaft mode every controller listens, and followers and brokers fetch from the active
@@ -29,8 +30,8 @@ export const kafkaKraft: Profile = {
     memberList: 'controller.quorum.voters or controller.quorum.bootstrap.servers',
     ...DEFAULT_TROUBLESHOOTING_HINTS,
     givesUp: 'after controller.quorum.fetch.timeout.ms (2 s by default)',
-    recoveryGuide: GUIDES.kafkaReplaceDisk,
-    replacementGuide: GUIDES.kafkaReplaceDisk,
+    recoveryGuide: KAFKA_GUIDES.replaceDisk,
+    replacementGuide: KAFKA_GUIDES.replaceDisk,
     withoutQuorum:
       'Kafka elects no partition leaders and accepts no new topics or brokers; existing leaders keep serving.',
     rolloutWithClientData:
@@ -40,4 +41,38 @@ export const kafkaKraft: Profile = {
   ready:
     'the node is the active controller and is connected to a majority of the controllers, or has a working connection to the active controller',
   checkedAgainst: 'real servers, 4.4.0 from Maven Central',
+};
+
+export const KAFKA_KRAFT_SIDECAR: System['sidecar'] = {
+  profile: kafkaKraft,
+  // Kafka is not detected from its default ports, because Alertmanager and the TLS listeners of
+  // older brokers also use the controller port, 9093.
+  listening: [],
+  distributions: [
+    {
+      name: 'Strimzi',
+      ports: { client: [9092, 9093, 9094], controller: [9090] },
+      // Port 9090 alone does not identify Strimzi, because Prometheus uses it too. Detection
+      // therefore also requires Strimzi's replication port (9091) or agent port (8443).
+      detectedBy: [
+        [9090, 9091],
+        [9090, 8443],
+        // A pod that is only a broker has no controller port.
+        [9091, 8443],
+      ],
+    },
+    {
+      name: 'Confluent for Kubernetes',
+      ports: { client: [9092, 9071], controller: [9074] },
+      detectedBy: [[9074]],
+    },
+    {
+      name: "Confluent's example configurations",
+      ports: { client: [9092, 29092], controller: [29093] },
+      detectedBy: [[29093]],
+    },
+  ],
+  defaultUser: null,
+  outageRemedies: {},
+  exportedStatusQueries: [],
 };

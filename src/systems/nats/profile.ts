@@ -1,6 +1,7 @@
 import type { Profile } from '../../common/model/profile.ts';
 import { DEFAULT_TROUBLESHOOTING_HINTS, definePort } from '../shared/profile.ts';
-import { GUIDES } from '../shared/recovery-guides.ts';
+import type { System } from '../shared/system.ts';
+import { NATS_GUIDES } from './guides.ts';
 
 /**
  * Every two NATS servers share four route connections, all dialed by one side: a pool of three and
@@ -27,8 +28,8 @@ export const nats: Profile = {
     ...DEFAULT_TROUBLESHOOTING_HINTS,
     resolvesNames: 'NATS resolves names again for each attempt to connect a route',
     givesUp: 'after 4 to 9 s without a heartbeat of the meta leader',
-    recoveryGuide: GUIDES.natsRescue,
-    replacementGuide: GUIDES.natsPeers,
+    recoveryGuide: NATS_GUIDES.rescue,
+    replacementGuide: NATS_GUIDES.peers,
     withoutQuorum:
       'JetStream cannot create streams or store messages; core NATS keeps working between connected servers.',
     rolloutWithClientData:
@@ -60,4 +61,12 @@ export const nats: Profile = {
   ready:
     'the server is connected to a majority of the servers on the route port, and its client port is open',
   checkedAgainst: 'real servers, 2.15.1 built from its Go module',
+};
+
+export const NATS_SIDECAR: System['sidecar'] = {
+  profile: nats,
+  listening: [['client', 'route']],
+  defaultUser: null,
+  outageRemedies: {},
+  exportedStatusQueries: [0x7abe53c2, 0x28d3c910],
 };

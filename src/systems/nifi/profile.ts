@@ -1,5 +1,6 @@
 import type { Profile } from '../../common/model/profile.ts';
 import { DEFAULT_TROUBLESHOOTING_HINTS, definePort } from '../shared/profile.ts';
+import type { System } from '../shared/system.ts';
 
 /**
  * Healthy NiFi nodes have no permanent connections. Every 5 s, a node looks up the cluster
@@ -71,4 +72,12 @@ export const nifi: Profile = {
   ready: 'the web and cluster protocol ports are open',
   checkedAgainst:
     "NiFi's own framework, 1.28.1 from Maven Central; a stand-in for its web application",
+};
+
+export const NIFI_SIDECAR: System['sidecar'] = {
+  profile: nifi,
+  listening: [['client', 'cluster']],
+  defaultUser: null,
+  outageRemedies: {},
+  exportedStatusQueries: [0x3d4ada6f, 0xe5455197, 0xc722cb03, 0xc33d40cd],
 };

@@ -1,5 +1,10 @@
 import type { Profile } from '../../common/model/profile.ts';
-import { elasticsearch } from '../elasticsearch/profile.ts';
+import {
+  ELASTICSEARCH_SIDECAR,
+  elasticsearch,
+  SEARCH_OUTAGE_REMEDIES,
+} from '../elasticsearch/profile.ts';
+import type { System } from '../shared/system.ts';
 
 /**
  * OpenSearch has the transport and coordination of Elasticsearch 7.10 (`ConnectionProfile`,
@@ -23,4 +28,16 @@ export const opensearch: Profile = {
     'the node is connected in both directions to a majority of the cluster-manager-eligible nodes, and its HTTP port is open',
   rolloutCheckedAgainst: null,
   checkedAgainst: 'real servers, 2.19.6 and 3.4.0 from Maven Central',
+};
+
+export const OPENSEARCH_SIDECAR: System['sidecar'] = {
+  profile: opensearch,
+  // Only OpenSearch has the Performance Analyzer on port 9600, but version 3 no longer opens that port.
+  listening: [
+    ['http', 'transport'],
+    ['http', 'transport', 9600],
+  ],
+  defaultUser: 'admin',
+  outageRemedies: SEARCH_OUTAGE_REMEDIES,
+  exportedStatusQueries: ELASTICSEARCH_SIDECAR.exportedStatusQueries,
 };

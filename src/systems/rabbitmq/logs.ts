@@ -8,7 +8,7 @@ import {
   OUTAGE,
 } from '../shared/logs/common.ts';
 import { ZTUNNEL_SIGNATURES } from '../shared/logs/ztunnel.ts';
-import { GUIDES } from '../shared/recovery-guides.ts';
+import { RABBITMQ_GUIDES } from './guides.ts';
 
 /** rabbit_node_monitor logs this line before it pauses the node. */
 const IN_MINORITY = /Cluster minority\/secondary status detected/.source;
@@ -91,7 +91,7 @@ export const RABBITMQ_LOG_RULES: LogRules = {
         createStep('back-up', 'Back up both volumes, because either node may have the only copy.'),
         createStep(
           'follow-guide',
-          `Then follow RabbitMQ's procedures for the faulty node (${GUIDES.rabbitmqResetNode}), for its removal from the cluster (${GUIDES.rabbitmqRemoveNode}) and for the replicas of its quorum queues (${GUIDES.rabbitmqQueueMembers}).`,
+          `Then follow RabbitMQ's procedures for the faulty node (${RABBITMQ_GUIDES.resetNode}), for its removal from the cluster (${RABBITMQ_GUIDES.removeNode}) and for the replicas of its quorum queues (${RABBITMQ_GUIDES.queueMembers}).`,
         ),
       ),
       changesData: true,
@@ -118,7 +118,7 @@ export const RABBITMQ_LOG_RULES: LogRules = {
       title: 'the cluster had a network partition',
       cause:
         'The nodes kept running on both sides of a partition, so their data may differ (split brain).',
-      remedy: `Check rabbitmqctl cluster_status for partitions. Restart no node before you have backed up both sides, because a restarted node loses its changes. Then follow RabbitMQ's procedure (${GUIDES.rabbitmqPartitions}).`,
+      remedy: `Check rabbitmqctl cluster_status for partitions. Restart no node before you have backed up both sides, because a restarted node loses its changes. Then follow RabbitMQ's procedure (${RABBITMQ_GUIDES.partitions}).`,
       suspected: true,
     },
     // rabbit_khepri exits with this reason. Khepri is the default metadata store since 4.2.

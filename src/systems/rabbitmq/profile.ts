@@ -1,6 +1,7 @@
 import type { Profile } from '../../common/model/profile.ts';
 import { DEFAULT_TROUBLESHOOTING_HINTS, definePort } from '../shared/profile.ts';
-import { GUIDES } from '../shared/recovery-guides.ts';
+import type { System } from '../shared/system.ts';
+import { RABBITMQ_GUIDES } from './guides.ts';
 
 /**
  * Each pair of RabbitMQ nodes shares one Erlang distribution connection, on the AMQP port plus 20000.
@@ -30,8 +31,8 @@ export const rabbitmq: Profile = {
     memberList: 'cluster_formation in rabbitmq.conf, or rabbitmqctl join_cluster',
     ...DEFAULT_TROUBLESHOOTING_HINTS,
     givesUp: 'after net_ticktime (60 s by default)',
-    recoveryGuide: GUIDES.rabbitmqRemoveNode,
-    replacementGuide: GUIDES.rabbitmqResetNode,
+    recoveryGuide: RABBITMQ_GUIDES.removeNode,
+    replacementGuide: RABBITMQ_GUIDES.resetNode,
     withoutQuorum:
       'Quorum queues are unavailable, and clients cannot declare queues or exchanges. Before RabbitMQ 4.3, every node pauses if pause_minority is set.',
     rolloutWithClientData:
@@ -40,4 +41,12 @@ export const rabbitmq: Profile = {
   ready:
     'the node is connected to a majority of the nodes on the inter-node port, and its AMQP port is open',
   checkedAgainst: "real servers, Debian's 3.10, `net_ticktime` 8",
+};
+
+export const RABBITMQ_SIDECAR: System['sidecar'] = {
+  profile: rabbitmq,
+  listening: [['distribution']],
+  defaultUser: null,
+  outageRemedies: {},
+  exportedStatusQueries: [],
 };

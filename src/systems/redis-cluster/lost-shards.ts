@@ -1,14 +1,14 @@
 import { RETURN_VOLUMES } from '../../common/problems/rebuild.ts';
 import { createStep, type Step } from '../../common/problems/steps.ts';
 import { joinWithAnd } from '../../common/util/pure/lists.ts';
-import { GUIDES } from '../shared/recovery-guides.ts';
+import { REDIS_GUIDES } from '../shared/redis/guides.ts';
 
 /** The steps for shards of which no pod has a copy. They discard nothing. */
 export const RESTORE_LOST_SHARDS: readonly Step[] = [
   RETURN_VOLUMES,
   createStep(
     'follow-guide',
-    `If only a backup has the lost keys, follow Redis' guides to persistence (${GUIDES.redisPersistence}) and to the cluster (${GUIDES.redisCluster}).`,
+    `If only a backup has the lost keys, follow Redis' guides to persistence (${REDIS_GUIDES.persistence}) and to the cluster (${REDIS_GUIDES.cluster}).`,
   ),
 ];
 

@@ -1,12 +1,12 @@
 import type { Profile } from '../../common/model/profile.ts';
-import { formatOutageRemedies } from '../shared/outage-remedies.ts';
 import { DEFAULT_TROUBLESHOOTING_HINTS, definePort } from '../shared/profile.ts';
-import { GUIDES } from '../shared/recovery-guides.ts';
-
-export const ACCEPT_WRITES_AGAIN = `Do not restart the master, because it may have data that it could not save. ${formatOutageRemedies('save-failed', 'memory-full', 'replicas-missing')} Redis then accepts writes again by itself.`;
-
-export const ACCEPT_NEW_PASSWORD =
-  "To rotate a password, first run `ACL SETUSER default '>NEW'` with redis-cli on every running server and sentinel that requires the old one, and then `CONFIG SET masterauth NEW` on every Redis server. The servers then accept both passwords during the rollout.";
+import {
+  ACCEPT_NEW_PASSWORD,
+  ACCEPT_WRITES_AGAIN,
+  REDIS_OUTAGE_REMEDIES,
+} from '../shared/redis/advice.ts';
+import { REDIS_GUIDES } from '../shared/redis/guides.ts';
+import type { System } from '../shared/system.ts';
 
 /**
  * A Redis Cluster node dials every other node on the bus port, which is the client port plus 10000.
@@ -35,10 +35,10 @@ export const redisCluster: Profile = {
       'Run redis-cli CLUSTER MEET ADDRESS PORT on this server with the new address and the client port of each node that has moved. A restart does not help, because Redis keeps the old addresses in nodes.conf.',
     stalePrimary:
       'Check that the master of this replica has your data, because the replica will copy it. Then run redis-cli CLUSTER REPLICATE MASTER-ID on this server, with the ID of that same master from CLUSTER NODES.',
-    joinCluster: `If the other pods have a cluster, add this node with redis-cli --cluster add-node ADDRESS:PORT MEMBER:PORT, or with CLUSTER MEET. If it has lost its volume, first try to restore that volume, and otherwise follow Redis' guide to adding a replica (${GUIDES.redisAddReplica}). If no pod has ever had a cluster, run redis-cli --cluster create.`,
+    joinCluster: `If the other pods have a cluster, add this node with redis-cli --cluster add-node ADDRESS:PORT MEMBER:PORT, or with CLUSTER MEET. If it has lost its volume, first try to restore that volume, and otherwise follow Redis' guide to adding a replica (${REDIS_GUIDES.addReplica}). If no pod has ever had a cluster, run redis-cli --cluster create.`,
     givesUp: 'after cluster-node-timeout (15 s by default)',
-    recoveryGuide: GUIDES.redisCluster,
-    replacementGuide: GUIDES.redisCluster,
+    recoveryGuide: REDIS_GUIDES.cluster,
+    replacementGuide: REDIS_GUIDES.cluster,
     withoutQuorum: 'Redis Cluster answers CLUSTERDOWN to every query.',
     rejectedLogin: ACCEPT_NEW_PASSWORD,
     acceptWorkAgain: ACCEPT_WRITES_AGAIN,
@@ -49,4 +49,12 @@ export const redisCluster: Profile = {
   rolloutCheckedAgainst: '7.0, with and without persistence',
   checkedAgainst:
     "real servers, Debian's 7.0, three masters, and with replicas; Valkey 9.1.0 from conda-forge, three masters",
+};
+
+export const REDIS_CLUSTER_SIDECAR: System['sidecar'] = {
+  profile: redisCluster,
+  listening: [['client', 'bus']],
+  defaultUser: 'default',
+  outageRemedies: REDIS_OUTAGE_REMEDIES,
+  exportedStatusQueries: [],
 };

@@ -1,7 +1,12 @@
 import type { Profile } from '../../common/model/profile.ts';
-import { ACCEPT_NEW_PASSWORD, ACCEPT_WRITES_AGAIN } from '../redis-cluster/profile.ts';
 import { DEFAULT_TROUBLESHOOTING_HINTS, definePort } from '../shared/profile.ts';
-import { GUIDES } from '../shared/recovery-guides.ts';
+import {
+  ACCEPT_NEW_PASSWORD,
+  ACCEPT_WRITES_AGAIN,
+  REDIS_OUTAGE_REMEDIES,
+} from '../shared/redis/advice.ts';
+import { REDIS_GUIDES } from '../shared/redis/guides.ts';
+import type { System } from '../shared/system.ts';
 
 /**
  * A sentinel keeps one command connection to every other sentinel and pings it each second
@@ -31,8 +36,8 @@ export const redisSentinel: Profile = {
       "To remove a sentinel's old address, run SENTINEL RESET MASTER-NAME on one sentinel at a time, 30 s apart, and only while the sentinels can reach the master. To use DNS names instead of addresses, set resolve-hostnames and announce-hostnames to yes.",
     stalePrimary:
       "Check that the current master has your data, because the replica will copy it. Then run REPLICAOF ADDRESS PORT on this pod's Redis server, with the master's new address and port.",
-    recoveryGuide: GUIDES.redisSentinel,
-    replacementGuide: GUIDES.redisSentinel,
+    recoveryGuide: REDIS_GUIDES.sentinel,
+    replacementGuide: REDIS_GUIDES.sentinel,
     withoutQuorum: 'No sentinel can start a failover; the Redis servers keep running.',
     rejectedLogin: `${ACCEPT_NEW_PASSWORD} Each sentinel also needs \`SENTINEL SET MASTER-NAME auth-pass NEW\` and, if the sentinels have that password too, \`SENTINEL CONFIG SET sentinel-pass NEW\`. If Sentinel and Redis have different passwords, create one ACL user on both, and use that login.`,
     rejoinPrimary:
@@ -49,4 +54,12 @@ export const redisSentinel: Profile = {
   ready: 'the sentinel is connected in both directions to a majority of all sentinels',
   rolloutCheckedAgainst: '7.0',
   checkedAgainst: "real servers, Debian's 7.0; Valkey 9.1.0 from conda-forge",
+};
+
+export const REDIS_SENTINEL_SIDECAR: System['sidecar'] = {
+  profile: redisSentinel,
+  listening: [['sentinel']],
+  defaultUser: 'default',
+  outageRemedies: REDIS_OUTAGE_REMEDIES,
+  exportedStatusQueries: [],
 };

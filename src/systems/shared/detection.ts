@@ -145,3 +145,8 @@ interface NonVoterSetting {
    */
   readonly unless?: RegExp;
 }
+
+/**
+ * A regular expression fragment that captures the host name in an entry of a server's member list.
+ */
+export const HOST_PATTERN = String.raw`(?<host>[A-Za-z0-9_][\w.-]*)`;

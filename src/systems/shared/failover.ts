@@ -1,7 +1,6 @@
 /** Describes how a system moves the role of a primary data server to a replica. */
 
-import type { RiskAcceptance } from '../../cli/rollout/risks.ts';
-import type { RolloutRisk } from '../../common/problems/rollout-risks.ts';
+import type { RiskAcceptance, RolloutRisk } from '../../common/problems/rollout-risks.ts';
 import type { ServerTarget } from './status/connection.ts';
 
 /** The `partner` of a handover is the server that carries it out: the replica itself, or a voter. */

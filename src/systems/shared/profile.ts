@@ -1,4 +1,6 @@
 import type { PortSpec, StatusQuery, TroubleshootingAdvice } from '../../common/model/profile.ts';
+import type { OutageReason } from '../../common/problems/outage-reasons.ts';
+import { fillInRemedy } from '../../common/problems/remedy.ts';
 
 /**
  * Default values (all null) for the optional system-specific hints that appear in problem
@@ -35,4 +37,13 @@ export function canShowStopRisk(status: StatusQuery | undefined): boolean {
     return status.rules.some(({ stopRisk }) => stopRisk !== undefined);
   const protocol = status?.protocol;
   return protocol === 'cassandra' || protocol === 'redis-cluster' || protocol === 'redis-sentinel';
+}
+
+/** The remedy for each reason for which a system's server refuses writes. */
+export type OutageRemedies = Readonly<Partial<Record<OutageReason, string>>>;
+
+export function joinRemedies(remedies: OutageRemedies): string {
+  return Object.values(remedies)
+    .map((remedy) => fillInRemedy(remedy))
+    .join(' ');
 }

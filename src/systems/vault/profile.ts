@@ -1,6 +1,7 @@
 import type { Profile } from '../../common/model/profile.ts';
 import { DEFAULT_TROUBLESHOOTING_HINTS, definePort } from '../shared/profile.ts';
-import { GUIDES } from '../shared/recovery-guides.ts';
+import type { System } from '../shared/system.ts';
+import { VAULT_GUIDES } from './guides.ts';
 
 /**
  * With integrated storage, Vault and OpenBao run hashicorp/raft on the cluster port, and the leader
@@ -31,8 +32,8 @@ export const vault: Profile = {
       "Use the pod's DNS name in cluster_addr, so that the stored address survives the replacement of a pod. While Vault has an active node, vault operator raft list-peers shows the stored addresses.",
     givesUp:
       'after an election timeout without a heartbeat (a few seconds, multiplied by performance_multiplier)',
-    recoveryGuide: GUIDES.vaultRecovery,
-    replacementGuide: GUIDES.vaultPeers,
+    recoveryGuide: VAULT_GUIDES.recovery,
+    replacementGuide: VAULT_GUIDES.peers,
     withoutQuorum: 'Vault has no active node: every request that needs storage fails.',
   },
   status: {
@@ -117,4 +118,12 @@ export const vault: Profile = {
   ready:
     'the server is the leader and is connected to a majority, or has a working connection to the leader',
   checkedAgainst: 'real servers, Vault 2.0.1 from conda-forge',
+};
+
+export const VAULT_SIDECAR: System['sidecar'] = {
+  profile: vault,
+  listening: [['client', 'cluster']],
+  defaultUser: null,
+  outageRemedies: {},
+  exportedStatusQueries: [0x33b15e75, 0x7ebf9a9d, 0xde329221],
 };

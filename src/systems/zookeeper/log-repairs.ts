@@ -1,8 +1,9 @@
 /** The repair of a ZooKeeper member whose files are damaged. */
+
 import type { Rebuild } from '../../common/problems/rebuild.ts';
 import { addRequirement, createStep, VOLUME_REPAIR_HINT } from '../../common/problems/steps.ts';
 import { createComparison, JOIN_LINES } from '../shared/logs/comparison.ts';
-import { GUIDES } from '../shared/recovery-guides.ts';
+import { ZOOKEEPER_GUIDES } from './guides.ts';
 
 const JOINED = 'intact/joined';
 
@@ -64,7 +65,7 @@ const COMPARE_COPIES = createComparison({
     'Copy the files in version-2 of the dataDir and dataLogDir of {pods} to a local folder damaged/POD for each pod, and those of every undamaged member to intact/POD. Run these commands in one shell beside those folders, with zkTxnLogToolkit.sh in the PATH.',
   functions: [...READ_LAST_ZXIDS, ...CUT_LOGS, ...JOIN_LOGS, ...COMPARE_ZXIDS],
   joinedFolder: JOINED,
-  otherwise: `Empty no member, and keep the copies. ${AVOID_RECOVERY} Its option -d lists the writes that the intact members lack (${GUIDES.zookeeperLogTool}). Go on only if your application can repeat those writes.`,
+  otherwise: `Empty no member, and keep the copies. ${AVOID_RECOVERY} Its option -d lists the writes that the intact members lack (${ZOOKEEPER_GUIDES.logTool}). Go on only if your application can repeat those writes.`,
 });
 
 const INSTALL_JOINED_FILES = createStep(
@@ -83,5 +84,5 @@ export const RESYNC = {
     VOLUME_REPAIR_HINT,
     createStep('restart', 'Restart only {pod}, which then copies the data from the leader.'),
   ],
-  recovery: `ZooKeeper's guide describes its tool for a damaged transaction log (${GUIDES.zookeeperLogTool}). Use it only on a copy, and start only one member with the result, from which the others must copy their data. Its recovery keeps the content of a damaged record, so check the znode that it names.`,
+  recovery: `ZooKeeper's guide describes its tool for a damaged transaction log (${ZOOKEEPER_GUIDES.logTool}). Use it only on a copy, and start only one member with the result, from which the others must copy their data. Its recovery keeps the content of a damaged record, so check the znode that it names.`,
 } satisfies Rebuild;

@@ -1,6 +1,7 @@
 import type { Profile } from '../../common/model/profile.ts';
 import { definePort } from '../shared/profile.ts';
-import { GUIDES } from '../shared/recovery-guides.ts';
+import type { System } from '../shared/system.ts';
+import { ZOOKEEPER_GUIDES } from './guides.ts';
 
 /** The status protocol that uses the command `srvr`, and for which `--ask srvr` means `--ask server`. */
 export const SRVR_PROTOCOL = 'zookeeper';
@@ -52,8 +53,8 @@ export const zookeeper: Profile = {
     readinessCheck:
       'If the check sends ruok, add ruok to 4lw.commands.whitelist, which allows only srvr by default.',
     ambientElections: QUORUM_TLS_REMEDY,
-    recoveryGuide: GUIDES.zookeeperRecovery,
-    replacementGuide: GUIDES.zookeeperRecovery,
+    recoveryGuide: ZOOKEEPER_GUIDES.recovery,
+    replacementGuide: ZOOKEEPER_GUIDES.recovery,
     withoutQuorum: 'ZooKeeper serves no clients until a majority is back.',
   },
   status: { protocol: SRVR_PROTOCOL, port: 'client' },
@@ -61,4 +62,21 @@ export const zookeeper: Profile = {
     'the member is the leader and is connected to a majority of the voters, or has a working connection to the leader, and its client port is open',
   rolloutCheckedAgainst: '3.9',
   checkedAgainst: "real servers, Debian's 3.8 and 3.9.5 from Maven Central",
+};
+
+export const ZOOKEEPER_SIDECAR: System['sidecar'] = {
+  profile: zookeeper,
+  listening: [['election']],
+  // These are the ports of the AdminServer and of PrometheusMetricsProvider.
+  extraPorts: [8080, 7000],
+  distributions: [
+    {
+      name: "Bitnami's image with TLS",
+      ports: { client: [2181, 3181] },
+      detectedBy: [[3181, 3888]],
+    },
+  ],
+  defaultUser: null,
+  outageRemedies: {},
+  exportedStatusQueries: [],
 };

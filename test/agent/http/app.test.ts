@@ -154,7 +154,7 @@ test('health checks succeed while many other responses are in flight', async (t)
 test('the health listener serves only the health endpoints', async (t) => {
   const app = createHealthApp(createFakeView(), {
     watched: WATCHED,
-    stops: NO_STOPS,
+    stopAllowed: NO_STOPS,
     onError: () => assert.fail(),
   });
   const server = await startHttpServer(app, {

@@ -5,6 +5,7 @@ import { createSidecarHttpApp, type SidecarHttpAppOptions } from '../../../src/a
 import type { ConnectionLimits } from '../../../src/agent/http/server.ts';
 import { type HttpServer, startHttpServer } from '../../../src/agent/http/server.ts';
 import type { SidecarStateReader } from '../../../src/common/model/agent-view.ts';
+import { createStopAllowedHandler } from '../../../src/hold/stop-allowed.ts';
 import { eventually } from '../../support/eventually.ts';
 import { BUILD, WATCHED } from './sample-report.ts';
 
@@ -38,7 +39,7 @@ export async function serve(
     watched: WATCHED,
     build: BUILD,
     logLinesDropped: () => 0,
-    stops: NO_STOPS,
+    stopAllowed: NO_STOPS,
     authenticate: null,
     ensembleApi: Router(),
     page: createFakePage(),
@@ -59,13 +60,13 @@ export async function serve(
 }
 
 /** A `/stop-allowed` handler that allows every shutdown immediately. */
-export const NO_STOPS: SidecarHttpAppOptions['stops'] = {
+export const NO_STOPS = createStopAllowedHandler({
   decide: async () => ({ kind: 'allowed', reason: 'nobody is needed', release: null, checks: [] }),
   hold(_waitMs, answer) {
     answer({ kind: 'allowed', reason: 'nobody is needed', release: null, checks: [] });
     return () => {};
   },
-};
+});
 
 /** Replaces the status page, which has its own tests. */
 function createFakePage(): Router {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { checkProxyConfiguration } from '../../../src/agent/connections/proxy-configuration.ts';
 import { blocksStop, toCheckResult } from '../../../src/common/model/stop-checks.ts';
-import { checkProxyConfiguration } from '../../../src/hold/checks/mesh-check.ts';
 import { zookeeper } from '../../../src/systems/zookeeper/profile.ts';
 import { queryRecordedPath } from '../evidence/mesh/recorded-paths.ts';
 

@@ -8,8 +8,8 @@ import { type EnsembleDiagnosis, reportProblem } from '../../../src/cli/diagnose
 import { listCauseSteps } from '../../../src/cli/diagnose/problems/cause-remedies.ts';
 import { selectSteps } from '../../../src/common/problems/select-steps.ts';
 import { createStep, STEP_ACTIONS, type Steps } from '../../../src/common/problems/steps.ts';
-import { ACCEPT_WRITES_AGAIN } from '../../../src/systems/redis-cluster/profile.ts';
 import { DISK_FULL } from '../../../src/systems/shared/logs/common.ts';
+import { ACCEPT_WRITES_AGAIN } from '../../../src/systems/shared/redis/advice.ts';
 import { LOST, PRESENT, REMEDY_CATALOGUE } from '../../common/problems/remedy-catalogue.ts';
 import { copyMembers, runComparison } from '../../extended/cluster/drills/actions/copies.ts';
 import { findActions, planStep } from '../../extended/cluster/drills/actions/index.ts';

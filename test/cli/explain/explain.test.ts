@@ -59,7 +59,9 @@ async function run(argv: readonly string[], columns = '80') {
 function listCodesInSource(): readonly string[] {
   return readdirSync(join(ROOT, 'src'), { recursive: true, encoding: 'utf8' })
     .filter((path) =>
-      /^(?:cli\/(?:inspection|rollout|logs)|report|profiles|commands)\/.*\.ts$/.test(path),
+      /^(?:cli\/(?:diagnose|rollout|scan|shared)|agent\/report|systems(?!.*\/status\/)|serve)\/.*\.ts$/.test(
+        path,
+      ),
     )
     .map((path) => readFileSync(join(ROOT, 'src', path), 'utf8'))
     .flatMap((text) => text.match(/(?:\bcode:|const (?:code|\w+_CODE) =)[^,;{}]+/g) ?? [])

@@ -6,7 +6,7 @@ import {
   PRE_STOP_GRACE_PERIOD_SECONDS,
   SIDECAR_HTTP_PORT,
 } from '../../../src/cli/inject/sidecar.ts';
-import { DETECTION_RULES } from '../../../src/systems/cli.ts';
+import { CLI_RULES } from '../../../src/systems/cli.ts';
 import { getContainer, getStatefulSet, readEnv } from '../../deploy/manifest.ts';
 import { parseManifestText } from '../../deploy/render.ts';
 import { allowRollingUpdate, readFixture, runInject } from './fixtures.ts';
@@ -113,7 +113,13 @@ for (const name of ['clickhouse-keeper']) {
 }
 
 test('every system has a container detection rule', () => {
-  for (const [name, { containers }] of DETECTION_RULES) assert.notEqual(containers.length, 0, name);
+  for (const [
+    name,
+    {
+      detection: { containers },
+    },
+  ] of CLI_RULES)
+    assert.notEqual(containers.length, 0, name);
 });
 
 for (const line of [

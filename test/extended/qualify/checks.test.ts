@@ -25,7 +25,7 @@ for (const [part, select] of [
     const selections = CHECKS.filter(({ name }) => name.startsWith(`${part}/`)).map((check) => {
       const command = check.buildCommand('scratch');
       const args = command.slice(command.findIndex((word) => word.endsWith('run.ts')) + 1);
-      return `${part}/scenarios/${select(args).files}`;
+      return `extended/${part}/scenarios/${select(args).files}`;
     });
     assert.deepEqual(new Set(selections), new Set(groupFilesByPart().get(part)));
   });

@@ -9,7 +9,7 @@ import type {
   MemberReport,
   QueryableMember,
 } from '../../../common/model/evidence.ts';
-import { SETTLE_MS } from '../../../hold/checks/stop-facts.ts';
+import { SETTLE_MS } from '../../../common/model/stop-checks.ts';
 import {
   chooseHoldMs,
   type ElectionCheckDependencies,

@@ -4,7 +4,7 @@
  */
 import type { MeshTestResult, QueryResults } from '../../../common/model/evidence.ts';
 import type { Report } from '../../../common/model/report.ts';
-import { MAX_ELECTION_MS } from '../../../hold/checks/stop-facts.ts';
+import { MAX_ELECTION_MS } from '../../../common/model/stop-checks.ts';
 import { type ElectionPortCheck, MIN_TEST_INTERVAL_MS } from '../peers/election-check.ts';
 
 /** The servers log every test, so working paths are tested rarely. */

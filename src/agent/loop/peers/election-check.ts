@@ -1,7 +1,7 @@
 import type { QueryableMember, QueryResults } from '../../../common/model/evidence.ts';
 import type { Report } from '../../../common/model/report.ts';
 import type { Address } from '../../../common/model/socket.ts';
-import { SETTLE_MS } from '../../../hold/checks/stop-facts.ts';
+import { SETTLE_MS } from '../../../common/model/stop-checks.ts';
 import type { PortState } from '../../evidence/port-test.ts';
 
 /**

@@ -9,7 +9,7 @@ import {
 } from '../../../common/problems/outage-reasons.ts';
 import type { Steps } from '../../../common/problems/steps.ts';
 import { joinWithAnd } from '../../../common/util/pure/lists.ts';
-import { SYSTEM_OUTAGE_REMEDIES } from '../../../systems/shared/outage-remedies.ts';
+import { SYSTEM_OUTAGE_REMEDIES } from '../../../systems/index.ts';
 import type { ReportedFinding } from '../collect/sidecar-findings.ts';
 import { listCauseSteps } from '../problems/cause-remedies.ts';
 import {

@@ -2,15 +2,13 @@ import {
   detectSystemFromListeningPorts,
   KNOWN_SYSTEM_PORTS,
 } from '../../../agent/config/listening-ports.ts';
+import { getBuiltInProfile } from '../../../agent/config/profile-names.ts';
 import { withErrorContext } from '../../../agent/config/sources.ts';
 import { UsageError } from '../../../common/input/usage-error.ts';
-import {
-  getBuiltInProfile,
-  portOverrideOptionType,
-  validatePortOverrides,
-} from '../../../common/input/values.ts';
+import { portOverrideOptionType, validatePortOverrides } from '../../../common/input/values.ts';
 import type { Profile } from '../../../common/model/profile.ts';
-import { formatPorts, overridePorts, type PortOverride, PROFILES } from '../../../systems/index.ts';
+import { formatPorts, overridePorts, type PortOverride } from '../../../common/model/profile.ts';
+import { PROFILES } from '../../../systems/index.ts';
 import { addBuiltInLogRules } from '../../../systems/logs.ts';
 import type { ContainerObject, PodObject } from '../../kubectl/objects.ts';
 import {

@@ -5,8 +5,9 @@
 
 import { portOverrideOptionType } from '../../../common/input/values.ts';
 import type { PortSpec, Profile } from '../../../common/model/profile.ts';
+import { overridePorts } from '../../../common/model/profile.ts';
 import { isLoopback, isWildcard, type SocketTable } from '../../../common/model/socket.ts';
-import { overridePorts, PROFILES } from '../../../systems/index.ts';
+import { PROFILES } from '../../../systems/index.ts';
 import { findAdminServer } from '../../../systems/shared/status/hosts.ts';
 import type { DetectionOverrides } from '../request.ts';
 import type { CollectedPod, DetectedProfile, PodProcSnapshot } from './collection.ts';

@@ -1,11 +1,8 @@
 import type { Profile } from '../../../common/model/profile.ts';
 import { PROFILES_WITH_LOGS } from '../../../systems/logs.ts';
+import { CLIENT_LIBRARY_LINE } from '../../../systems/zookeeper/log-writers.ts';
 import { MAX_SEARCHED_CHARS, removeQuotePrefix } from './line-kinds.ts';
-import {
-  CLIENT_LIBRARY_LINE,
-  LOG_DETECTION_RULES,
-  type LogDetectionRule,
-} from './log-detection.ts';
+import { LOG_DETECTION_RULES, type LogDetectionRule } from './log-detection.ts';
 import { createLogScanner } from './scanner.ts';
 
 /** The detector stops after this many matches, because further lines would only cost time. */

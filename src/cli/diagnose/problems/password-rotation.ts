@@ -1,12 +1,10 @@
 import type { Profile } from '../../../common/model/profile.ts';
 import { createStep, fillInSteps, type Step } from '../../../common/problems/steps.ts';
-
-/** The replicas and the Sentinels of these systems log in to the other members with the clients' password. */
-const SYSTEMS_WITH_MEMBER_LOGIN = ['redis-cluster', 'redis-sentinel'];
+import { CLI_RULES } from '../../../systems/cli.ts';
 
 /** Returns true if a member with another password cannot work with the others. */
 export function membersShareLogin(profile: string): boolean {
-  return SYSTEMS_WITH_MEMBER_LOGIN.includes(profile);
+  return CLI_RULES.get(profile)?.membersShareLogin === true;
 }
 
 /** Returns the step that finishes a rotation without a restart, if a test runs that procedure on the real system. */

@@ -1,6 +1,8 @@
 /** Repeats the dry run before each eviction, because a rule or a quota can change during a rollout. */
+
+import { isAccepted } from '../../../common/problems/rollout-risks.ts';
 import type { RolloutDependencies } from '../engine.ts';
-import { isAccepted, offerRisks } from '../risks.ts';
+import { offerRisks } from '../risks.ts';
 import type { RolloutPod, RolloutState } from '../state.ts';
 import { listAdmissionGaps } from './notes.ts';
 import { findRejection, type Preflight } from './obstacles.ts';

@@ -7,11 +7,11 @@ import {
   formatPolicyCommand,
   formatPolicyRemoval,
 } from '../../../common/problems/policy-command.ts';
+import { formatRefusalRemedy } from '../../../common/problems/refusal-remedies.ts';
+import { isAccepted } from '../../../common/problems/rollout-risks.ts';
 import type { HandoverObstacle } from '../../../systems/shared/failover.ts';
 import { explainObstacle, findBlockingObstacle } from '../handover/obstacles.ts';
-import { formatRefusalRemedy } from '../refusal-remedies.ts';
 import type { Refusal } from '../refusals.ts';
-import { isAccepted } from '../risks.ts';
 import { isLeftOut, listPodsToReplace, type RolloutPodSelection } from '../selection.ts';
 import type { RolloutState } from '../state.ts';
 import { getNextPodSpec, type PreflightFacts } from './collect.ts';

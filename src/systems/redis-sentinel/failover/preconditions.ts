@@ -1,10 +1,9 @@
 /** The conditions under which a failover by Sentinel finishes without harm (https://valkey.io/topics/sentinel). */
 
-import { formatRefusalRemedy } from '../../../cli/rollout/refusal-remedies.ts';
+import { formatRefusalRemedy } from '../../../common/problems/refusal-remedies.ts';
 import { joinWithAnd } from '../../../common/util/pure/lists.ts';
 import { quoteShellArgument } from '../../../common/util/pure/shell.ts';
 import { sanitizeLine } from '../../../common/util/terminal.ts';
-import { MIN_DOWN_AFTER_MS } from '../../cli.ts';
 import type { HandoverObstacle } from '../../shared/failover.ts';
 import {
   type Answer,
@@ -30,6 +29,7 @@ import {
   readInfoField,
   readMapValue,
 } from '../../shared/redis/status/resp.ts';
+import { MIN_DOWN_AFTER_MS } from './timeouts.ts';
 
 export const MIN_TIMEOUTS = [
   {

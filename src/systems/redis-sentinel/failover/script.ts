@@ -1,6 +1,6 @@
 /** Writes the failover by Sentinel as a script that runs in the master's container. */
 
-import { isAccepted } from '../../../cli/rollout/risks.ts';
+import { isAccepted } from '../../../common/problems/rollout-risks.ts';
 import { quoteShellArgument } from '../../../common/util/pure/shell.ts';
 import type { HandoverScriptInput } from '../../shared/failover.ts';
 import { INVALID_ARGUMENT } from '../../shared/redis/failover/preconditions.ts';

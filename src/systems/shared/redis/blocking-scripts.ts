@@ -1,6 +1,6 @@
 import { BLOCKED_BY_SCRIPT } from '../../../common/model/server-status.ts';
 import { createStep, type Step } from '../../../common/problems/steps.ts';
-import { GUIDES } from '../recovery-guides.ts';
+import { REDIS_GUIDES } from './guides.ts';
 
 /** A sidecar's finding has the reason only as text. */
 export function reportsBlockingScript({
@@ -26,7 +26,7 @@ export function listBlockingScriptSteps(pod: string, exec: string): Step[] {
     ),
     createStep(
       'check',
-      `Continue only if the configuration of ${pod} has appendonly yes, and its data directory is on a volume. Otherwise stop here, because a restart would erase the replicas too: back them up, and follow Redis' guide to persistence (${GUIDES.redisPersistence}).`,
+      `Continue only if the configuration of ${pod} has appendonly yes, and its data directory is on a volume. Otherwise stop here, because a restart would erase the replicas too: back them up, and follow Redis' guide to persistence (${REDIS_GUIDES.persistence}).`,
     ),
     createStep(
       'discard-data',

@@ -1,4 +1,5 @@
 /** The repairs of a Redis server whose files are damaged. */
+
 import {
   createStep,
   type Step,
@@ -8,10 +9,10 @@ import {
 } from '../../../common/problems/steps.ts';
 import { defineRebuild } from '../logs/common.ts';
 import { createComparison, JOIN_LINES } from '../logs/comparison.ts';
-import { GUIDES } from '../recovery-guides.ts';
+import { REDIS_GUIDES } from './guides.ts';
 
 /** Redis ignores a restored dump.rdb if append-only files are enabled, and then starts without data. */
-const RESTORE_DATA = `Do not start a master without its data, and do not just copy a dump.rdb into its volume, because Redis ignores that file while appendonly is on. Follow Redis' guide to persistence (${GUIDES.redisPersistence}).`;
+const RESTORE_DATA = `Do not start a master without its data, and do not just copy a dump.rdb into its volume, because Redis ignores that file while appendonly is on. Follow Redis' guide to persistence (${REDIS_GUIDES.persistence}).`;
 
 const QUORUM_CHECK = 'CLUSTER INFO or SENTINEL CKQUORUM must say OK';
 
@@ -54,7 +55,7 @@ function compareLastCommands(copyDamagedFiles: string): Step {
       `read_end() { commands "$1" >aof.own && line=$(find_end) && tail -n +$line aof.own | join_lines >aof.end && [ $(sed '$d' aof.own | count) = 0 ] || fail "$1 does not end in 20 commands that occur only once."; }`,
       'is_contained() { read_end "$1" && found=$(commands "$2" | count) && { [ $found = 1 ] || fail "$2 has the last 20 commands of $1 $found times instead of once."; }; }',
     ],
-    otherwise: `Promote and empty no member, keep the copies, and follow Redis' own procedure (${GUIDES.redisCorruptLog}). Its option --fix discards every write after the damage.`,
+    otherwise: `Promote and empty no member, keep the copies, and follow Redis' own procedure (${REDIS_GUIDES.corruptLog}). Its option --fix discards every write after the damage.`,
   });
 }
 
@@ -92,6 +93,6 @@ export function defineAppendOnlyRepair(replaceMaster: Steps) {
   return defineRebuild({
     quorumCheck: QUORUM_CHECK,
     repair: [...replaceMaster, ...listResyncSteps('the append-only files')],
-    recovery: `On the last master of the data, follow Redis' own procedure (${GUIDES.redisCorruptLog}). Its option --fix discards every write after the damage.`,
+    recovery: `On the last master of the data, follow Redis' own procedure (${REDIS_GUIDES.corruptLog}). Its option --fix discards every write after the damage.`,
   });
 }

@@ -10,13 +10,8 @@ import {
   OUTAGE,
 } from '../logs/common.ts';
 import { ZTUNNEL_SIGNATURES } from '../logs/ztunnel.ts';
-import { GUIDES } from '../recovery-guides.ts';
-import {
-  defineAppendOnlyRepair,
-  PROMOTE_REPLICA,
-  RESTORE_MASTER,
-  SNAPSHOT_REPAIR,
-} from './log-repairs.ts';
+import { REDIS_GUIDES } from './guides.ts';
+import { defineAppendOnlyRepair, SNAPSHOT_REPAIR } from './log-repairs.ts';
 
 const RDB_READ_ERROR =
   /Short read or OOM loading DB|Wrong RDB checksum|Internal error in RDB reading/.source;
@@ -168,7 +163,7 @@ function listSignatures(replaceMaster: Steps): LogSignature[] {
       title: 'nodes.conf is corrupt',
       cause: 'The file that stores the node ID and the cluster membership is damaged.',
       ...defineRebuild({
-        recovery: `Keep this member's data files, because they may be the only copy of its slots, and restore nodes.conf if you have a backup of it. Only if CLUSTER NODES shows another running master of those slots, follow Redis' guide to adding a replica (${GUIDES.redisAddReplica}).`,
+        recovery: `Keep this member's data files, because they may be the only copy of its slots, and restore nodes.conf if you have a backup of it. Only if CLUSTER NODES shows another running master of those slots, follow Redis' guide to adding a replica (${REDIS_GUIDES.addReplica}).`,
       }),
     },
     {
@@ -329,11 +324,7 @@ function listSignatures(replaceMaster: Steps): LogSignature[] {
   ];
 }
 
-export const REDIS_CLUSTER_LOG_RULES: LogRules = {
-  ...STATE_PATTERNS,
-  signatures: listSignatures(PROMOTE_REPLICA),
-};
-export const REDIS_SENTINEL_LOG_RULES: LogRules = {
-  ...STATE_PATTERNS,
-  signatures: listSignatures(RESTORE_MASTER),
-};
+/** Both modes write the same lines. They differ in the steps that replace a master. */
+export function createRedisLogRules(replaceMaster: Steps): LogRules {
+  return { ...STATE_PATTERNS, signatures: listSignatures(replaceMaster) };
+}

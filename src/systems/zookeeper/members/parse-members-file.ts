@@ -3,6 +3,7 @@ import { normalizeHostName } from '../../../common/input/hosts.ts';
 import { quote, UsageError } from '../../../common/input/usage-error.ts';
 import { parsePort, validatePortOverrides } from '../../../common/input/values.ts';
 import { stripDomain } from '../../../common/model/member-names.ts';
+import type { PortOverride } from '../../../common/model/profile.ts';
 import {
   type Heartbeat,
   listConfigurablePorts,
@@ -14,7 +15,6 @@ import type {
   Ensemble,
   QuorumVerifier,
 } from '../../../common/model/settings.ts';
-import type { PortOverride } from '../../index.ts';
 import { getProperty, type Property, readProperties } from './properties.ts';
 import { parseServerLine, type ServerLine } from './server-line.ts';
 import { parseVoteWeights } from './vote-weights.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
+import { getBuiltInProfile } from '../../../../src/agent/config/profile-names.ts';
 import { loadClientConfig } from '../../../../src/agent/evidence/peers/peer-client.ts';
 import { loadStatusAdapter } from '../../../../src/agent/evidence/server/query.ts';
-import { getBuiltInProfile } from '../../../../src/common/input/values.ts';
 import { SERVER_REQUEST_LIMITS } from '../../../../src/common/io/bounded.ts';
 import { serveRedis, serveTcp } from './fake-servers.ts';
 

@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { toMemberReport } from '../../../../src/agent/quorum/ensemble/view.ts';
 import { readDeclaredPorts } from '../../../../src/cli/shared/from-settings.ts';
+import { formatPorts, overridePorts } from '../../../../src/common/model/profile.ts';
 import type { Report } from '../../../../src/common/model/report.ts';
 import {
   createServerStatus,
   recordServerStatus,
 } from '../../../../src/common/model/server-status.ts';
 import type { Socket } from '../../../../src/common/model/socket.ts';
-import { formatPorts, overridePorts } from '../../../../src/systems/index.ts';
 import {
   parseMembersFile,
   resolveConfigFilePorts,

@@ -6,10 +6,10 @@ import { parsePods, parseStatefulSetObjects } from '../../../../src/cli/kubectl/
 import { readRolloutArguments } from '../../../../src/cli/rollout/arguments.ts';
 import { createRolloutClusterClient } from '../../../../src/cli/rollout/cluster.ts';
 import { chooseNextStep } from '../../../../src/cli/rollout/plan.ts';
-import { isAccepted } from '../../../../src/cli/rollout/risks.ts';
 import { selectPods } from '../../../../src/cli/rollout/selection.ts';
 import { findSlowElectionRefusal } from '../../../../src/cli/rollout/slow-elections.ts';
 import { listPlanWarnings } from '../../../../src/cli/rollout/warnings.ts';
+import { isAccepted } from '../../../../src/common/problems/rollout-risks.ts';
 import { CAPTURES } from '../../../support/captures.ts';
 import { serveSentinels } from '../../../systems/redis-sentinel/fake-sentinels.ts';
 import { buildCluster } from '../../rollout/fake-rollout.ts';

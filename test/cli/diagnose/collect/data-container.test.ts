@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { getBuiltInProfile } from '../../../../src/agent/config/profile-names.ts';
 import { findDataContainer } from '../../../../src/cli/diagnose/collect/pod-details.ts';
 import { parsePods } from '../../../../src/cli/kubectl/objects.ts';
-import { getBuiltInProfile } from '../../../../src/common/input/values.ts';
 import { pod } from '../fake-cluster.ts';
 
 const PROXY = { name: 'istio-proxy', image: 'istio/proxyv2' };

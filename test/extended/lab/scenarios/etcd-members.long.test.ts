@@ -14,7 +14,7 @@ const TIMEOUT_SECONDS = 15;
 
 function formatRemoval(name: string): string {
   const exec = 'env ETCDCTL_API=3';
-  const [step] = listUnstartedVoterSteps('etcd', { name, exec, scaling: [] }) ?? [];
+  const [step] = listUnstartedVoterSteps({ name, exec, scaling: [] });
   return step?.commands?.[0] ?? assert.fail('the step has no command');
 }
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { MIN_DOWN_AFTER_MS } from '../../../../src/systems/cli.ts';
 import { PAUSE_MS } from '../../../../src/systems/redis-sentinel/failover/failover.ts';
+import { MIN_DOWN_AFTER_MS } from '../../../../src/systems/redis-sentinel/failover/timeouts.ts';
 import { eventually } from '../../../support/eventually.ts';
 import { checkRequirements, NEEDS } from '../harness/requirements.ts';
 import type { RedisMember } from '../systems/redis/with-password.ts';

@@ -16,8 +16,8 @@ const EXEC =
   'env PATH=/usr/share/zookeeper/bin:/usr/bin:/bin CLIENT_JVMFLAGS=-XX:TieredStopAtLevel=1';
 
 function formatRemoval(name: string): string {
-  const step = createVoterRemoval('zookeeper', { name, exec: EXEC, clientPort: PORTS.client });
-  return step?.commands?.[0] ?? assert.fail('the step has no command');
+  const step = createVoterRemoval({ name, exec: EXEC, clientPort: PORTS.client });
+  return step.commands?.[0] ?? assert.fail('the step has no command');
 }
 
 it('the printed command removes only the missing voter, and restores the margin', {

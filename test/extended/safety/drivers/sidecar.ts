@@ -1,5 +1,6 @@
 /** Assembles the real evaluator, pollers and stop coordinator as `serve` does, without its I/O. */
 
+import { getBuiltInProfile } from '../../../../src/agent/config/profile-names.ts';
 import {
   MESH_DETECTION_PORTS,
   MESH_REDIRECT_PORTS,
@@ -15,7 +16,6 @@ import { STATE_BEFORE_FIRST_SCAN } from '../../../../src/agent/quorum/state.ts';
 import { assessMemberHealth } from '../../../../src/agent/report/assess.ts';
 import { createProcNetTcpParser } from '../../../../src/agent/sockets/proc.ts';
 import { groupPortsByPurpose } from '../../../../src/agent/sockets/table.ts';
-import { getBuiltInProfile } from '../../../../src/common/input/values.ts';
 import {
   NO_QUERY_RESULTS,
   type PeerResponse,

@@ -9,7 +9,7 @@ import { formatNameList } from '../../../../common/util/pure/lists.ts';
 import {
   checkProxyConfiguration,
   formatMeshResources,
-} from '../../../../hold/checks/mesh-check.ts';
+} from '../../../connections/proxy-configuration.ts';
 import type { Evaluation } from '../../../quorum/evaluation.ts';
 import { assignSeverity, type FindingWithoutSeverity } from '../finding.ts';
 import { detectMeshMisconfigurations } from './config.ts';

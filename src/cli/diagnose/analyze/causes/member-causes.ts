@@ -3,7 +3,7 @@ import { createStep } from '../../../../common/problems/steps.ts';
 import { groupBy } from '../../../../common/util/pure/collections.ts';
 import { joinWithAnd } from '../../../../common/util/pure/lists.ts';
 import { quoteShellArgument } from '../../../../common/util/pure/shell.ts';
-import { SYSTEM_OUTAGE_REMEDIES } from '../../../../systems/shared/outage-remedies.ts';
+import { SYSTEM_OUTAGE_REMEDIES } from '../../../../systems/index.ts';
 import { listCauseSteps } from '../../problems/cause-remedies.ts';
 import { readProblemSteps } from '../../problems/problem-steps.ts';
 import {

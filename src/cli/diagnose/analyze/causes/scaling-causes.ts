@@ -4,8 +4,7 @@ import { getFirstDnsLabel } from '../../../../common/model/member-names.ts';
 import { createStep, type Step } from '../../../../common/problems/steps.ts';
 import { joinWithAnd } from '../../../../common/util/pure/lists.ts';
 import { formatNamespaceFlag, quoteShellArgument } from '../../../../common/util/pure/shell.ts';
-import { listUnstartedVoterSteps } from '../../../../systems/etcd/voters.ts';
-import { createVoterRemoval } from '../../../../systems/zookeeper/voters.ts';
+import { CLI_RULES } from '../../../../systems/cli.ts';
 import type { CollectedPod } from '../../collect/collection.ts';
 import { formatVoters, includesMember } from '../../collect/member-lists.ts';
 import { listCauseSteps } from '../../problems/cause-remedies.ts';
@@ -99,7 +98,9 @@ function adviseUnstartedVoter(
   const replicas = remaining.length + 1;
   const scale = createStep('restart', `Then scale the StatefulSet to ${replicas} replicas.`);
   const scaling = addScalingCommand([scale], name, replicas, context);
-  return listUnstartedVoterSteps(context.profile.name, { name, exec, scaling });
+  return (
+    CLI_RULES.get(context.profile.name)?.listUnstartedVoterSteps?.({ name, exec, scaling }) ?? null
+  );
 }
 
 function formatExec(pod: EvaluatedMember, { namespace }: AnalysisContext): string {
@@ -128,13 +129,13 @@ function adviseRemoval(
   const clientPort = profile.ports.find(({ role }) => role === 'client')?.ports[0];
   if (!hasQuorum || !leader || !name || !clientPort || voters.length < MIN_REMAINING_VOTERS)
     return null;
-  const removal = createVoterRemoval(profile.name, {
+  const removal = CLI_RULES.get(profile.name)?.createVoterRemoval?.({
     name,
     exec: formatExec(leader, context),
     clientPort,
   });
   const next = `Then run diagnose again. If the scale-down was a mistake, restore ${remaining.length + removed.length} replicas instead.`;
-  return removal && [removal, createStep('note', next)];
+  return removal ? [removal, createStep('note', next)] : null;
 }
 
 /** Reports the last pods of a StatefulSet if no member list includes them and their servers exit. */

@@ -1,6 +1,6 @@
 /** Runs a failover only if its preconditions are met, and has the checks that both kinds of failover share. */
 
-import { isAccepted } from '../../../../cli/rollout/risks.ts';
+import { isAccepted } from '../../../../common/problems/rollout-risks.ts';
 import {
   type HandoverObstacle,
   type HandoverOutcome,

@@ -1,11 +1,8 @@
 /** Runs the liveness probes that `inject` advises against real servers without a quorum. */
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
-import {
-  type AdvisedProbe,
-  describeProbe,
-  listAdvisedProbes,
-} from '../../../../../src/cli/inject/liveness-probes.ts';
+import { describeProbe, listAdvisedProbes } from '../../../../../src/cli/inject/liveness-probes.ts';
+import type { AdvisedProbe } from '../../../../../src/systems/shared/liveness.ts';
 import { createFabric } from '../../harness/fabric.ts';
 import { createMembers, getMember, type Member } from '../../harness/members.ts';
 import { runInPod, type System, waitUntil } from '../../harness/system.ts';

@@ -1,6 +1,6 @@
 /** The remedy of each refusal, as `rollout` prints it and as the runbook shows it. */
-import { fillInRemedy, type RemedyValues } from '../../common/problems/remedy.ts';
-import type { RolloutRisk } from '../../common/problems/rollout-risks.ts';
+import { fillInRemedy, type RemedyValues } from './remedy.ts';
+import type { RolloutRisk } from './rollout-risks.ts';
 
 /** A refusal has no entry if it quotes a finding or a cause, or if it prints only the reason for a wait. */
 export const REFUSAL_REMEDIES = {
