@@ -8,7 +8,6 @@ const REPOSITORY = join(import.meta.dirname, '../..');
 
 const FILES = [
   'README.md',
-  'deploy/OPERATIONS.md',
   'deploy/README.md',
   'deploy/RECIPES.md',
   'deploy/chart/Chart.yaml',

@@ -1,5 +1,5 @@
 # Runs `quorum-probe rollout` in the cluster after each change. Replace "zookeeper" with the name of
-# your StatefulSet, and set the image, which ../OPERATIONS.md says how to build. If the servers need
+# your StatefulSet, and set the image, which ../RECIPES.md says how to build. If the servers need
 # a login, add --pod-login and give the Role `get` on their Secret, or mount a Secret and add
 # --server-client-config. For Redis, also add --failover. The Job refuses to replace pods whose data
 # it cannot check, such as those of RabbitMQ or of Kafka brokers.

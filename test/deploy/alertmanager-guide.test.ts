@@ -15,7 +15,7 @@ import { skipWithout, toolPath } from '../support/tools.ts';
 import { deployFolder } from './render.ts';
 
 const skip = skipWithout('prometheus-alertmanager');
-const SECTION = ['deploy/README.md', 'Get one alert'] as const;
+const SECTION = 'Route the alerts';
 
 /** The chart sends everything to a receiver that discards it, and lets alerts inhibit their milder variants. */
 const CHART_DEFAULTS = {
@@ -44,10 +44,10 @@ const shippedSchema = z.object({
 function followGuide() {
   const [receivers, pageRoutes] = z
     .tuple([receiversSchema, routesSchema])
-    .parse(readCodeBlocks(...SECTION, 'yaml').map((block) => parse(block)));
+    .parse(readCodeBlocks(SECTION, 'yaml').map((block) => parse(block)));
   const [, file = '', receiver] =
     /\]\((\S+)\), add the child route for `(\w+)` to `route\.routes`, and the `inhibit_rules`/.exec(
-      readSection(...SECTION),
+      readSection(SECTION),
     ) ?? assert.fail('the guide has no step that copies from the shipped configuration');
   const shipped = shippedSchema.parse(parse(readFileSync(join(deployFolder, file), 'utf8')));
   const copiedRoutes = shipped.route.routes.filter((route) => route.receiver === receiver);
@@ -104,7 +104,7 @@ test("the guide's check passes only if Alertmanager sends pages by our route", {
     '--cluster.listen-address=',
     '--log.level=error',
   ]);
-  const check = readCodeBlocks(...SECTION, 'sh').find((block) => block.includes('amtool'));
+  const check = readCodeBlocks(SECTION, 'sh').find((block) => block.includes('amtool'));
   const loadAndCheck = async (config: object) => {
     writeFileSync(file, stringify(config));
     const { ok } = await fetch(`http://${address}/-/reload`, { method: 'POST' });

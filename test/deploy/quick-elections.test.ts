@@ -11,7 +11,7 @@ import { run } from './tools.ts';
 const skip = skipWithout('kubectl');
 
 test("the guide's template renders the EnvoyFilter that inject suggests", { skip }, () => {
-  const [command = ''] = readCommandBlocks('deploy/RECIPES.md', 'In an Istio mesh').flat();
+  const [command = ''] = readCommandBlocks('In an Istio mesh').flat();
   const [, format = ''] = / -o (\S+)/.exec(command) ?? [];
   const metadata = { name: 'shop-zookeeper', namespace: '2024' };
   const labels = { 'app.kubernetes.io/name': 'zookeeper', voter: 'true' };

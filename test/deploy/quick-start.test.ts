@@ -229,7 +229,7 @@ test("the guide's recipe for Argo CD and Flux renders a sidecar that monitors", 
     ];
     return run('bash', ['-eo', 'pipefail', '-c', script.join('\n')], { cwd: folder });
   };
-  const [recipe = ''] = readCodeBlocks('deploy/RECIPES.md', 'Argo CD and Flux', 'sh');
+  const [recipe = ''] = readCodeBlocks('Argo CD and Flux', 'sh');
   const [first, second] = [
     render(recipe),
     render(recipe.replace('--on-delete', '--rolling-update')),

@@ -1,18 +1,15 @@
 // Compares the README's examples with what the sidecar reports for captures of a real ZooKeeper.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import * as z from 'zod';
 import { readPage } from '../../deploy/generate/docs/blocks.ts';
 import type { Report } from '../../src/common/model/report.ts';
 import { createFakeView } from '../agent/http/sample-report.ts';
 import { serve } from '../agent/http/test-server.ts';
 import { capturedReports } from '../agent/report/captured-ensemble.ts';
 import {
+  readAlertRuleFile,
+  readCodeBlocks,
   readCurlExamples,
-  readInstallCommands,
-  readPastedStatefulSet,
-  readPortForwardCommand,
-  readRemovalCommands,
 } from '../extended/cluster/harness/manual.ts';
 
 async function loadFirstPod(moment: 'healthy' | 'two-down-12'): Promise<Report> {
@@ -20,8 +17,6 @@ async function loadFirstPod(moment: 'healthy' | 'two-down-12'): Promise<Report> 
   assert.ok(report !== undefined);
   return report;
 }
-
-const health = z.looseObject({ checks: z.array(z.looseObject({ name: z.string() })) });
 
 test("the README's table shows a real follower with and without a quorum", async () => {
   const [follower, alone] = [await loadFirstPod('healthy'), await loadFirstPod('two-down-12')];
@@ -43,26 +38,22 @@ test("the README's table shows a real follower with and without a quorum", async
 test("the README's curl commands print what it shows", async (t) => {
   const { get } = await serve(t, createFakeView(await loadFirstPod('healthy')));
   const examples = readCurlExamples();
-  assert.equal(examples.length, 3);
+  assert.equal(examples.length, 2);
   for (const { command, output } of examples) {
     const [, path, pattern = ''] =
       /^curl -s '?localhost:4888([^\s']+)'?(?: \| grep -E '(.+)')?$/.exec(command) ?? [];
     assert.ok(path !== undefined, command);
     const { body } = await get(path, { accept: '*/*' });
-    if (output.startsWith('{')) {
-      const [printed, served] = [health.parse(JSON.parse(output)), health.parse(JSON.parse(body))];
-      const names = printed.checks.map(({ name }) => name);
-      const checks = served.checks.filter(({ name }) => names.includes(name));
-      assert.deepEqual(printed, { ...served, checks });
-    } else {
-      const lines = body.split('\n').filter((line) => new RegExp(pattern).test(line));
-      assert.equal(output, lines.join('\n'));
-    }
+    const lines = body
+      .trimEnd()
+      .split('\n')
+      .filter((line) => new RegExp(pattern).test(line));
+    assert.equal(output, lines.join('\n'));
   }
 });
 
 test("the metric in the README's alert is 0 only without a quorum", async (t) => {
-  const [, metric] = /^ +expr: .*?\b(quorum_probe_in_quorum)\b/ms.exec(readPage('README.md')) ?? [];
+  const [, metric] = /^ +expr: .*?\b(quorum_probe_in_quorum)\b/ms.exec(readAlertRuleFile()) ?? [];
   for (const [moment, value] of [
     ['healthy', 1],
     ['two-down-12', 0],
@@ -72,29 +63,17 @@ test("the metric in the README's alert is 0 only without a quorum", async (t) =>
   }
 });
 
-test('the cluster tests find the commands that install, reach and remove the sidecar', () => {
-  for (const [lines, expected] of [
-    [readInstallCommands(), /inject statefulset\.yaml .*--image /],
-    [readRemovalCommands(), /inject --remove /],
-  ] as const) {
-    const commands = lines.map((line) => /quorum-probe (\w+)/.exec(line)?.[1]);
-    assert.deepEqual(commands, ['inject', 'rollout']);
-    assert.match(lines.join('\n'), expected);
-  }
-  assert.equal(readPortForwardCommand(), 'kubectl port-forward zookeeper-0 4888');
-});
-
-test("the README's first manifest has at most 15 lines and no probe", () => {
-  const [, fields = ''] = readPastedStatefulSet('monitoring').split(/^(?=spec:)/m);
-  assert.ok(fields.trimEnd().split('\n').length <= 15, fields);
-  assert.match(fields, /containerPort: 4888.*resources:/s);
+test("the README's first manifest has at most 15 lines and no probe, and the server is first", () => {
+  const [fields = ''] = readCodeBlocks('1. Add a monitoring container', 'yaml');
+  assert.ok(fields.split('\n').length <= 15, fields);
+  assert.match(fields, /containers:\s+- name: zookeeper .*containerPort: 4888.*resources:/s);
   assert.doesNotMatch(fields, /Probe:/);
 });
 
-test('the sidecar serves every metric that the README names', async (t) => {
+test('the sidecar serves every metric that the README and its rules name', async (t) => {
   const { get } = await serve(t, createFakeView(await loadFirstPod('healthy')));
   const { body } = await get('/metrics');
-  const names = readPage('README.md').match(/\bquorum_probe_\w+/g);
+  const names = (readPage('README.md') + readAlertRuleFile()).match(/\bquorum_probe_\w+/g);
   assert.ok(names !== null);
   for (const name of names) assert.ok(body.includes(`# TYPE ${name} `), name);
 });

@@ -20,9 +20,9 @@ const WORDING: Readonly<Record<LimitName, RegExp>> = {
 };
 
 test('the manual describes every limit that the safety simulation excuses', () => {
-  const chapters = readPage('deploy/OPERATIONS.md').split(/^## /m);
+  const chapters = readPage('deploy/LIMITS.md').split(/^## /m);
   const text =
-    chapters.find((chapter) => chapter.startsWith('Limits\n'))?.replaceAll(/\s+/g, ' ') ?? '';
+    chapters.find((chapter) => chapter.startsWith('Restarts\n'))?.replaceAll(/\s+/g, ' ') ?? '';
   const undocumented = Object.entries(WORDING).filter(([, wording]) => !wording.test(text));
   assert.deepEqual(undocumented, []);
 });

@@ -466,7 +466,7 @@ function readAdvice(): Map<string, string> {
   const sections = read('deploy/RUNBOOK.md')
     .split(/^(?=#{2,3} )/m)
     .map((text) => [`runbook: ${/^#+ (.*)/.exec(text)?.[1]}`, text] as const);
-  const pages = ['PROFILES', 'DIAGNOSE', 'MONITORING', 'CUSTOM-PROFILES'].map(
+  const pages = ['PROFILES', 'DIAGNOSE', 'MONITORING', 'LIMITS', 'CUSTOM-PROFILES'].map(
     (name) => [`deploy/${name}.md`, read(`deploy/${name}.md`)] as const,
   );
   return new Map([...sources, ...sections, ...pages]);

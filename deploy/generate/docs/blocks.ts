@@ -5,8 +5,8 @@ import { renderFindings } from './findings-markdown.ts';
 import { renderListingFormats } from './listings-markdown.ts';
 import { renderMetrics } from './metrics-markdown.ts';
 import { renderCommands, renderOptions } from './options-markdown.ts';
-import { renderLoginAdvice } from './remedies-markdown.ts';
-import { renderMonitoringContainer, renderStatefulSetFields } from './statefulset-markdown.ts';
+import { renderLoginAdvice, renderTemplateSteps } from './remedies-markdown.ts';
+import { renderMonitoringContainer, renderReadinessFields } from './statefulset-markdown.ts';
 import {
   renderDistributions,
   renderOperators,
@@ -26,15 +26,16 @@ export interface GeneratedBlock {
 
 export const GENERATED_BLOCKS: readonly GeneratedBlock[] = [
   { page: 'README.md', name: 'monitoring-container', text: renderMonitoringContainer() },
-  { page: 'README.md', name: 'statefulset', text: renderStatefulSetFields() },
-  { page: 'deploy/README.md', name: 'page-route', text: renderPageRoute() },
+  { page: 'README.md', name: 'statefulset', text: renderReadinessFields() },
+  { page: 'deploy/MONITORING.md', name: 'page-route', text: renderPageRoute() },
   { page: 'deploy/PROFILES.md', name: 'systems', text: renderSystems() },
   { page: 'deploy/PROFILES.md', name: 'distributions', text: renderDistributions() },
   { page: 'deploy/RECIPES.md', name: 'operators', text: renderOperators() },
-  { page: 'deploy/DIAGNOSE.md', name: 'listings', text: renderListingFormats() },
+  { page: 'deploy/CLI.md', name: 'listings', text: renderListingFormats() },
   { page: 'deploy/REFERENCE.md', name: 'options', text: renderOptions() },
   { page: 'deploy/REFERENCE.md', name: 'metrics', text: renderMetrics() },
   { page: 'deploy/REFERENCE.md', name: 'commands', text: renderCommands() },
+  { page: 'deploy/RUNBOOK.md', name: 'template-steps', text: renderTemplateSteps() },
   { page: 'deploy/RUNBOOK.md', name: 'critical-alerts', text: renderCriticalAlerts() },
   { page: 'deploy/RUNBOOK.md', name: 'findings', text: renderFindings() },
   { page: 'deploy/RUNBOOK.md', name: 'login-advice', text: renderLoginAdvice() },

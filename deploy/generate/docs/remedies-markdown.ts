@@ -5,6 +5,7 @@ import { formatPolicyCommand } from '../../../src/common/problems/policy-command
 import { REFUSAL_REMEDIES } from '../../../src/common/problems/refusal-remedies.ts';
 import { type RemedyValues, replacePlaceholders } from '../../../src/common/problems/remedy.ts';
 import { createStep, type Steps } from '../../../src/common/problems/steps.ts';
+import { TEMPLATE_ANCHOR } from '../../../src/page/runbook/lookup.ts';
 import { renderRemedyMarkdown } from '../../../src/page/runbook/steps-markdown.ts';
 import { PROFILES, SYSTEM_OUTAGE_REMEDIES } from '../../../src/systems/index.ts';
 
@@ -41,6 +42,24 @@ function renderRemedy(remedy: string): string {
     .replace(/(?<=runbook section )Quorum\w+/g, (alert) => `[${alert}](#${alert.toLowerCase()})`);
 }
 
+function renderStepsAround(change: string): string {
+  return renderRemedyMarkdown([createStep('change-template', change)], '', renderRemedy);
+}
+
+/** Renders the steps that surround every change of the pod template. */
+export function renderTemplateSteps(): string {
+  return `${renderStepsAround('Make the change that the remedy names.')}\n`;
+}
+
+/** A remedy that only changes the pod template links to the surrounding steps, which `loadRunbook` adds to its entry again. */
+function renderEntryRemedy(steps: Steps, code: string): string {
+  const markdown = renderRemedyMarkdown(steps, code, renderRemedy);
+  const change = steps.find(({ action }) => action === 'change-template')?.text;
+  return change !== undefined && markdown === renderStepsAround(change)
+    ? `**Do:** Follow [Changing the pod template](#${TEMPLATE_ANCHOR}), with this change: ${renderRemedy(change)}`
+    : markdown;
+}
+
 /** Writes each remedy into the line of its runbook entry that starts with "**Do:**" and the list below it, and keeps all other lines. */
 export function replaceRemedies(runbook: string, remedies = REMEDIES): string {
   const lines = runbook.split('\n');
@@ -57,7 +76,7 @@ export function replaceRemedies(runbook: string, remedies = REMEDIES): string {
       commands: step.commands?.map((one) => replacePlaceholders(one, RUNBOOK_VALUES)),
     }));
     const end = lines.findIndex((line, index) => index > next && !/^(?:\d+\. | {3})/.test(line));
-    const rendered = renderRemedyMarkdown(withCommands, code, renderRemedy).split('\n');
+    const rendered = renderEntryRemedy(withCommands, code).split('\n');
     // A sentence directly below a list would continue its last item.
     const gap = rendered.length > 1 && lines[end] !== '' ? [''] : [];
     lines.splice(next, (end < 0 ? lines.length : end) - next, ...rendered, ...gap);

@@ -37,18 +37,18 @@ const PLAN: SidecarPlan = {
 
 /** The comments in the YAML, by the beginning of the line that each one ends. */
 const COMMENTS: readonly (readonly [start: string, comment: string])[] = [
-  ['minReadySeconds:', 'time to detect a fault before the next pod is replaced'],
-  ['labels:', 'the included PodMonitor selects this label'],
-  ['- name: zookeeper', 'your server; with the same probe, it is unready at once after a restart'],
-  ['- {name: QUORUM_PROBE_REPLICAS', 'the number of pods, which a first start needs'],
-  ['volumeMounts:', 'an empty volume hides the service account token'],
+  ['minReadySeconds:', 'time to detect a fault during a rolling update'],
+  ['labels:', 'for the PodMonitor'],
+  ['- name: zookeeper', 'your server stays first'],
+  ['env:', 'the number of pods'],
+  ['volumeMounts:', 'hides the service account token'],
 ];
 
-/** The values of these keys are too long for one line, or are lists with one entry on each line. */
-const BLOCK_KEYS: readonly string[] = ['spec', 'template', 'metadata', 'containers', 'env'];
-const GATE_BLOCK_KEYS = [...BLOCK_KEYS, 'securityContext', 'volumeMounts', 'volumes'];
+/** The values of these keys are too long for one line. */
+const BLOCK_KEYS: readonly unknown[] = ['spec', 'template', 'metadata', 'containers'];
 
-const POD_METADATA = { labels: { [SIDECAR_POD_LABEL.key]: SIDECAR_POD_LABEL.value } };
+/** `kubectl logs` and `kubectl exec` use the first container, and a merge patch moves those that it names to the front. */
+const SERVER = { name: 'zookeeper' };
 
 /** Renders the smallest sidecar that monitors an ensemble, for a reader to paste. */
 export function renderMonitoringContainer(): string {
@@ -60,35 +60,36 @@ export function renderMonitoringContainer(): string {
     securityContext: buildSecurityContext(PLAN),
     volumeMounts: [SERVICE_ACCOUNT_TOKEN_MASK_MOUNT],
   };
-  const spec = { containers: [container], volumes: buildVolumes(PLAN) };
-  return renderYamlBlock(
-    { spec: { ...STATEFULSET_READINESS_SETTINGS, template: { metadata: POD_METADATA, spec } } },
-    BLOCK_KEYS,
-  );
+  const metadata = { labels: { [SIDECAR_POD_LABEL.key]: SIDECAR_POD_LABEL.value } };
+  const spec = { containers: [SERVER, container], volumes: buildVolumes(PLAN) };
+  return renderYamlBlock({
+    spec: { ...STATEFULSET_READINESS_SETTINGS, template: { metadata, spec } },
+  });
 }
 
-/** Renders the fields that make a StatefulSet's readiness follow the quorum, for a reader to paste. */
-export function renderStatefulSetFields(): string {
+/** Renders the fields that a reader adds to the monitoring container's, so that readiness follows the quorum. */
+export function renderReadinessFields(): string {
   // The sidecar finds everything else by itself, and readiness needs no request to the other sidecars.
   const env = [{ name: 'QUORUM_PROBE_REPLICAS', value: String(PLAN.replicas) }];
-  const containers = [
-    { name: 'zookeeper', readinessProbe: buildReadinessProbe(SIDECAR_HTTP_PORT) },
-    { ...buildSidecarContainer(PLAN), env },
-  ];
-  const template = { metadata: POD_METADATA, spec: { containers, volumes: buildVolumes(PLAN) } };
-  return renderYamlBlock(
-    { spec: { ...STATEFULSET_READINESS_SETTINGS, template } },
-    GATE_BLOCK_KEYS,
+  const probes = Object.entries(buildSidecarContainer(PLAN)).filter(([key]) =>
+    key.endsWith('Probe'),
   );
+  const containers = [
+    // With the same probe, the server is unready at once after its own restart.
+    { ...SERVER, readinessProbe: buildReadinessProbe(SIDECAR_HTTP_PORT) },
+    { name: CONTAINER_NAME, env, ...Object.fromEntries(probes) },
+  ];
+  return renderYamlBlock({ spec: { template: { spec: { containers } } } });
 }
 
 /** Writes each setting of a container on one line, so that the whole container fits on a screen. */
-function renderYamlBlock(value: Json, blockKeys: readonly unknown[]): string {
+function renderYamlBlock(value: Json): string {
   const document = new Document(value, { aliasDuplicateObjects: false, compat: 'yaml-1.1' });
-  const isContainer = (map: YAMLMap) => map.has('image') || map.has('readinessProbe');
+  const isContainer = (map: YAMLMap) =>
+    map.get('name') === SERVER.name || map.has('resources') || map.has('env');
   visit(document, {
     Pair(_, { key, value: child }) {
-      if (isCollection(child)) child.flow = !(isScalar(key) && blockKeys.includes(key.value));
+      if (isCollection(child)) child.flow = !(isScalar(key) && BLOCK_KEYS.includes(key.value));
     },
     Map(position, map) {
       if (typeof position === 'number') map.flow = !isContainer(map);

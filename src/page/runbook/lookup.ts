@@ -8,6 +8,9 @@ const LOG_CHAPTER_ANCHOR = 'log-codes';
 /** The chapter that defines the shell variables and functions that the runbook's commands use. */
 export const SETUP_ANCHOR = 'start-here';
 
+/** The section with the steps around a change of the pod template. Each entry that links to it includes it. */
+export const TEMPLATE_ANCHOR = 'changing-the-pod-template';
+
 /** Everything that `explain` and `/runbook` can look up. */
 export interface Runbook {
   /** The chapters that have entries, such as "Alerts" and "Findings". */
@@ -40,6 +43,10 @@ export async function loadRunbook(
     const first = byAnchor.get(section.anchor);
     byAnchor.set(section.anchor, first === undefined ? section : appendSection(first, section));
   }
+  const templateSteps = byAnchor.get(TEMPLATE_ANCHOR);
+  for (const [anchor, entry] of byAnchor)
+    if (templateSteps !== undefined && entry.markdown.includes(`](#${TEMPLATE_ANCHOR})`))
+      byAnchor.set(anchor, { ...entry, markdown: `${entry.markdown}#${templateSteps.markdown}` });
   return {
     groups: chapters.filter(({ subsections }) => subsections.length > 0),
     codes: [...new Set(entries.map(({ title }) => title))],

@@ -16,7 +16,7 @@ const readRoot = (path: string) =>
   readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8');
 
 export const RULES = {
-  README: /```yaml\n(groups:.*?)```/s.exec(readRoot('README.md'))?.[1] ?? '',
+  README: readRoot('deploy/prometheus/basic-rules.yaml'),
   shipped: readRoot('deploy/prometheus/rules.yaml'),
 };
 

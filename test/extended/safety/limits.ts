@@ -1,6 +1,6 @@
 /**
  * The faults that no evidence could show to the product. The oracle counts an unsafe step that one
- * of them explains under its name, and not as a violation. "Limits" in OPERATIONS.md groups them
+ * of them explains under its name, and not as a violation. "Restarts" in LIMITS.md groups them
  * by what a user can do.
  */
 export const LIMITS = {

@@ -4,7 +4,7 @@ import { loadavg } from 'node:os';
 import { formatSeconds } from '../harness/case.ts';
 import { waitForReports } from '../harness/ensemble.ts';
 import { listEvictedPods } from '../harness/evictions.ts';
-import { defineGuideOptions, GUIDE } from '../harness/install-guide.ts';
+import { defineGuideOptions } from '../harness/install-guide.ts';
 import { readCommandBlocks } from '../harness/manual.ts';
 import { type CommandResult, runRollout } from '../harness/rollout-fixture.ts';
 import type { Shell } from '../harness/shell.ts';
@@ -77,7 +77,7 @@ export async function installWithPrintedCommands(deployment: Deployment): Promis
 
 /** Runs the manual's command that restarts Redis, and confirms its plan. */
 export async function restartAsPrinted(deployment: Deployment): Promise<string> {
-  const [printed = ''] = readCommandBlocks('deploy/OPERATIONS.md', 'Redis masters').flat();
+  const [printed = ''] = readCommandBlocks('Redis masters').flat();
   const command = printed.replace('NAMESPACE', deployment.namespace).replace('NAME', NAME);
   const { outcome, lost, summary } = await measure(deployment, () =>
     deployment.shell.attempt(command, 'y\n'),
@@ -121,10 +121,7 @@ function runInject(
   login: Login,
   position: 'before' | 'after',
 ): Promise<string> {
-  const [[before, , after] = []] = readCommandBlocks(
-    GUIDE,
-    'Install into plain files or kustomize',
-  );
+  const [[before, , after] = []] = readCommandBlocks('Install into plain files or kustomize');
   const command = { before, after }[position] ?? assert.fail('the guide lacks an inject command');
   const options = defineGuideOptions()
     .replace('zookeeper', NAME)

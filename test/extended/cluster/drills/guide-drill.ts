@@ -6,7 +6,6 @@ import { parse } from 'yaml';
 import * as z from 'zod';
 import { deployFolder } from '../../../deploy/render.ts';
 import { type Ensemble, waitForReports } from '../harness/ensemble.ts';
-import { GUIDE } from '../harness/install-guide.ts';
 import { readCodeBlocks } from '../harness/manual.ts';
 import type { Fixture } from '../harness/rollout-fixture.ts';
 import { openShell } from '../harness/shell.ts';
@@ -27,7 +26,7 @@ const ruleFileSchema = z.object({ groups: z.array(z.object({ rules: z.array(rule
  * even if only the pod that it must delete is available (kubernetes/kubernetes#135428).
  */
 export function readGuideFault(): string {
-  const fault = readCodeBlocks(GUIDE, 'Get one alert', 'sh').find((block) =>
+  const fault = readCodeBlocks('Test the page', 'sh').find((block) =>
     block.includes('--replicas=1'),
   );
   return fault ?? assert.fail('the guide has no drill');

@@ -4,11 +4,8 @@ import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { deployFolder } from '../../../deploy/render.ts';
 import { IMAGES, splitProbeImage } from './images.ts';
-import { readCodeBlocks } from './manual.ts';
+import { type Heading, readCodeBlocks } from './manual.ts';
 import { openShell } from './shell.ts';
-
-export const GUIDE = 'deploy/README.md';
-export const RECIPES = 'deploy/RECIPES.md';
 
 /** The name that replaces `RELEASE` in the guide's commands. */
 export const RELEASE = 'search';
@@ -18,7 +15,7 @@ export interface GuideReader {
   write(path: string, text: string): void;
   run(commands: string): Promise<string>;
   /** Saves the section's kustomization, if it has one, and returns the output of its commands. */
-  follow(heading: string, page?: string): Promise<string>;
+  follow(heading: Heading): Promise<string>;
 }
 
 export async function openGuide(namespace: string): Promise<GuideReader> {
@@ -42,10 +39,10 @@ export async function openGuide(namespace: string): Promise<GuideReader> {
   return {
     write,
     run,
-    follow(heading, page = GUIDE) {
-      const [kustomization] = readCodeBlocks(page, heading, 'yaml');
+    follow(heading) {
+      const [kustomization] = readCodeBlocks(heading, 'yaml');
       if (kustomization !== undefined) write('kustomization.yaml', useTestImage(kustomization));
-      const blocks = readCodeBlocks(page, heading, 'sh');
+      const blocks = readCodeBlocks(heading, 'sh');
       assert.ok(blocks.length > 0, `"${heading}" has no commands`);
       return run(fillPlaceholders(blocks.join('\n')));
     },
@@ -65,10 +62,10 @@ export async function expectNoSidecar(user: GuideReader): Promise<void> {
 
 /** Returns the guide's definition of the variables that its commands use, with the test's image. */
 export function defineGuideOptions(): string {
-  return fillPlaceholders(readCodeBlocks(GUIDE, 'Define the options', 'sh').join('\n'));
+  return fillPlaceholders(readCodeBlocks('Define the options', 'sh').join('\n'));
 }
 
-function fillPlaceholders(commands: string): string {
+export function fillPlaceholders(commands: string): string {
   return commands.replaceAll('RELEASE', RELEASE).replace(/(?<=--image[= ])[^\s)]+/g, IMAGES.probe);
 }
 

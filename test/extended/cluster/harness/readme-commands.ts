@@ -1,22 +1,10 @@
 import assert from 'node:assert/strict';
-import * as z from 'zod';
 import { eventually } from '../../../support/eventually.ts';
 import { readCurlExamples, readPortForwardCommand } from './manual.ts';
 import { openShell } from './shell.ts';
 
-/** The counts can be five seconds old, and can include the sidecar's own status request. */
+/** The counts can be five seconds old. */
 const TIMEOUT_MS = 60_000;
-
-/** The reasons of the checks contain pod addresses, so only the other fields are compared. */
-const comparedHealth = z.object({ status: z.string(), ports: z.array(z.unknown()) });
-
-/** The README says that the sidecar's own session adds both of its ends to the client port. */
-const OWN_SESSION = /(?<=2181[^\n{}]*established"\W+)2\b/;
-
-function normalizeOutput(printed: string): unknown {
-  const output = printed.replace(OWN_SESSION, '0');
-  return output.startsWith('{') ? comparedHealth.parse(JSON.parse(output)) : output.trimEnd();
-}
 
 /** Runs the README's port-forward and `curl` commands for a follower, and compares their output. */
 export async function expectReadmeOutput(namespace: string, follower: string): Promise<void> {
@@ -36,7 +24,7 @@ export async function expectReadmeOutput(namespace: string, follower: string): P
         what: `${command} prints what the README shows`,
         withinMs: TIMEOUT_MS,
         async check() {
-          assert.deepEqual(normalizeOutput(await shell.run(adapted)), normalizeOutput(output));
+          assert.equal((await shell.run(adapted)).trimEnd(), output);
           return true;
         },
       });

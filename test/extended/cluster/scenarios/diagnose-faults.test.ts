@@ -59,8 +59,8 @@ faultCase(
   'data-dirs-mixed-up',
   async (namespace) => {
     const shell = await openShell(namespace);
-    const [definitions] = readCodeBlocks('deploy/RUNBOOK.md', 'Start here', 'sh');
-    const [copy] = readCodeBlocks('deploy/RUNBOOK.md', 'Repairing a volume', 'sh');
+    const [definitions] = readCodeBlocks('Start here', 'sh');
+    const [copy] = readCodeBlocks('Repairing a volume', 'sh');
     const move = 'mkdir -p /data/logs/version-2 && mv /data/version-2/log.* /data/logs/version-2';
     await shell.run(
       [

@@ -17,7 +17,10 @@ const TIMEOUT_MS = 120_000;
 
 function buildPatch(hasPassword: boolean): string {
   const patch = parse(readPastedStatefulSet('monitoring'));
-  const [container] = patch.spec.template.spec.containers;
+  // The first entry stands for the server's container, whose name differs between the setups.
+  const pod = patch.spec.template.spec;
+  const [, container] = pod.containers;
+  pod.containers = [container];
   container.image = IMAGES.probe;
   if (hasPassword) {
     container.env = parse(readPasswordVariables()).env;

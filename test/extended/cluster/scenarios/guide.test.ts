@@ -9,14 +9,14 @@ import { listEvictedPods } from '../harness/evictions.ts';
 import { IMAGES } from '../harness/images.ts';
 import {
   expectNoSidecar,
-  GUIDE,
+  fillPlaceholders,
   type GuideReader,
   listPodFields,
   openGuide,
   RELEASE,
 } from '../harness/install-guide.ts';
 import { kubectl } from '../harness/kubernetes.ts';
-import { readCodeBlocks } from '../harness/manual.ts';
+import { type Heading, readCodeBlocks } from '../harness/manual.ts';
 import { writeParentChart } from '../harness/parent-chart.ts';
 import {
   type Fixture,
@@ -55,7 +55,7 @@ function readField(user: GuideReader, object: string, path: string): Promise<str
 }
 
 /** Follows a section, and checks that `rollout` replaced every pod and left none for Kubernetes to replace. */
-async function followWithRollout(user: GuideReader, heading: string): Promise<void> {
+async function followWithRollout(user: GuideReader, heading: Heading): Promise<void> {
   const output = await user.follow(heading);
   console.log(output);
   assert.deepEqual(new Set(listEvictedPods(output)), new Set(listPodNames(MEMBERS)));
@@ -79,7 +79,7 @@ function readPreservedFields(user: GuideReader): Promise<string[]> {
 /** Follows a section about the policy, and checks that it replaced every pod and changed no StatefulSet's spec. */
 async function followPolicySection(
   user: GuideReader,
-  heading: string,
+  heading: Heading,
   members: number,
   outcome: string,
 ): Promise<void> {
@@ -186,7 +186,9 @@ clusterCase('whole', "the guide's commands for a subchart work as printed", () =
     assert.match(await readPolicies(), /"port":4888/);
 
     user.write('values.yaml', 'zookeeper: {configVersion: second}\n');
-    await user.follow('Upgrade with the sidecar');
+    // The last step alone is the chart's usual rolling update.
+    const upgrade = readCodeBlocks('Install into a Helm release', 'sh').at(-1) ?? '';
+    await user.run(fillPlaceholders(upgrade));
     await user.run('kubectl rollout status statefulset/zookeeper --timeout=8m');
     await ledger.waitForMembers(MEMBERS);
     await expectMonitoredEnsemble(user, fixture);
@@ -239,9 +241,9 @@ clusterCase('whole', "the guide's commands add the gate to a policy's sidecar", 
     await ledger.reset();
     await followPolicySection(user, 'Install with a policy', MEMBERS, 'has the sidecar');
 
-    const [switchToOnDelete = ''] = readCodeBlocks(GUIDE, 'Switching to OnDelete and back', 'sh');
+    const [switchToOnDelete = ''] = readCodeBlocks('Switching to OnDelete and back', 'sh');
     await user.run(switchToOnDelete.replace('NAME', 'zookeeper'));
-    await followWithRollout(user, 'Make readiness follow the quorum');
+    await followWithRollout(user, 'Add the gate to a policy');
     await expectMonitoredEnsemble(user, fixture);
     assert.equal(
       await listPodFields(

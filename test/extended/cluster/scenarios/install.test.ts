@@ -1,7 +1,7 @@
 // Follows the installation guide as far as its alert. It is apart from guide.test.ts, because it must compile Prometheus.
 import assert from 'node:assert/strict';
 import { clusterCase, formatSeconds } from '../harness/case.ts';
-import { GUIDE, openGuide, RECIPES } from '../harness/install-guide.ts';
+import { openGuide } from '../harness/install-guide.ts';
 import { readCodeBlocks } from '../harness/manual.ts';
 import { makeNamespace } from '../harness/namespace.ts';
 import { startPrometheus } from '../harness/prometheus.ts';
@@ -23,11 +23,12 @@ clusterCase('whole', "the guide's commands lead to an alert that fires and resol
     user.write('statefulset.yaml', await renderZooKeeper());
     await user.run('kubectl apply -f statefulset.yaml');
     await ledger.waitForMembers(3);
-    await user.follow('Add the sidecar with kustomize', RECIPES);
-    await user.follow('Check the sidecar', RECIPES);
+    await user.follow('Add the sidecar with kustomize');
+    await user.follow('Check the sidecar');
 
-    // The second block checks Alertmanager, which test/deploy/alertmanager-guide.test.ts covers.
-    const [chart = '', , fault = '', repair = ''] = readCodeBlocks(GUIDE, 'Get one alert', 'sh');
+    // test/deploy/alertmanager-guide.test.ts covers the section between these two.
+    const [chart = ''] = readCodeBlocks('Install the chart', 'sh');
+    const [fault = '', repair = ''] = readCodeBlocks('Test the page', 'sh');
     // This Prometheus has no operator, so it loads the chart's ConfigMaps.
     const options = `--namespace ${monitoring} --set scrape.kind=ConfigMap,rules.kind=ConfigMap`;
     await user.run(chart.replace('--namespace monitoring', options));

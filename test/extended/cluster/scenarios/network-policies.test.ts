@@ -15,12 +15,7 @@ import { registerCleanup } from '../harness/cleanup.ts';
 import { diagnose, HEALTHY, START_MS, waitForFirstLine, ZOOKEEPER } from '../harness/diagnosing.ts';
 import { getPod } from '../harness/ensemble.ts';
 import { startFaultInjector } from '../harness/fault-injector.ts';
-import {
-  defineGuideOptions,
-  GUIDE,
-  type GuideReader,
-  openGuide,
-} from '../harness/install-guide.ts';
+import { defineGuideOptions, type GuideReader, openGuide } from '../harness/install-guide.ts';
 import { kubectl, runKubectl } from '../harness/kubernetes.ts';
 import { readCodeBlocks } from '../harness/manual.ts';
 import { makeNamespace } from '../harness/namespace.ts';
@@ -54,7 +49,7 @@ let namespace: string;
 let user: GuideReader;
 
 async function applyAdmissionPolicy(name: string): Promise<void> {
-  const [command = ''] = readCodeBlocks(GUIDE, 'Install with a policy', 'sh').join().split('\n');
+  const [command = ''] = readCodeBlocks('Install with a policy', 'sh').join().split('\n');
   const options = defineGuideOptions().replace('zookeeper', name);
   await user.run(`${options}\n${command.replace(/ &&$/, '')}`);
 }

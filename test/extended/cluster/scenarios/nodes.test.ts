@@ -58,7 +58,7 @@ function createVolume(namespace: string, pod: string, { name: node }: Worker): s
 
 /** Runs the manual's drain procedure as printed. */
 async function drainByManual({ name }: Worker, pod: string) {
-  const [lines = []] = readCommandBlocks('deploy/OPERATIONS.md', 'Draining a node');
+  const [lines = []] = readCommandBlocks('Draining a node');
   const script = lines
     .join('\n')
     .replaceAll('NAMESPACE', ensemble.namespace)

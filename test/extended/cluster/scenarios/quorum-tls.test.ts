@@ -14,7 +14,7 @@ import {
 } from '../harness/rollout-fixture.ts';
 import { openShell } from '../harness/shell.ts';
 
-const RECIPE = ['deploy/RECIPES.md', "Enable ZooKeeper's quorum TLS"] as const;
+const RECIPE = "Enable ZooKeeper's quorum TLS";
 const MOUNT = {
   containers: [{ name: 'zookeeper', volumeMounts: [{ name: 'tls', mountPath: '/quorum-tls' }] }],
   volumes: [{ name: 'tls', secret: { secretName: 'zookeeper-quorum-tls' } }],
@@ -31,17 +31,17 @@ clusterCase('whole', 'the recipe enables quorum TLS under writes', () =>
     await ledger.waitForMembers(3);
 
     const shell = await openShell(namespace);
-    for (const command of readCommandBlocks(...RECIPE).flat()) await shell.run(command);
+    for (const command of readCommandBlocks(RECIPE).flat()) await shell.run(command);
     await patch(TARGET, { spec: { template: { spec: MOUNT } } });
 
     // The ConfigMap keeps its name, so only --restart makes the last two rollouts replace any pod.
     const configMap = `configmap/${await get(TARGET, '..volumes[?(@.name=="configuration")].configMap.name')}`;
     const common = [
       await get(configMap, '.data.zoo\\.cfg'),
-      ...readCodeBlocks(...RECIPE, 'properties'),
+      ...readCodeBlocks(RECIPE, 'properties'),
     ];
     const summaries: string[] = [];
-    for (const [, ssl, unification] of readSection(...RECIPE).matchAll(
+    for (const [, ssl, unification] of readSection(RECIPE).matchAll(
       /\| \d \| `(\w+)` \| `(\w+)` \|/g,
     )) {
       const lines = [...common, `sslQuorum=${ssl}`, `portUnification=${unification}`];

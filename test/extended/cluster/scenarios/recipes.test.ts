@@ -15,14 +15,13 @@ import {
   type GuideReader,
   listPodFields,
   openGuide,
-  RECIPES,
 } from '../harness/install-guide.ts';
 import { renderZooKeeper, withLedger } from '../harness/rollout-fixture.ts';
 
 const MEMBERS = 3;
 
 async function expectGatedEnsemble(user: GuideReader): Promise<void> {
-  assert.match(await user.follow('Check the sidecar', RECIPES), /3 of 3 voters in quorum/);
+  assert.match(await user.follow('Check the sidecar'), /3 of 3 voters in quorum/);
   assert.equal(
     await listPodFields(user, '.spec.containers[*].readinessProbe.httpGet.path'),
     Array(2 * MEMBERS)
@@ -45,10 +44,10 @@ clusterCase('quick', "the guide's commands for kustomize and its drill work as p
     await ledger.reset();
 
     assert.match(
-      await user.follow('Prepare the ensemble', RECIPES),
+      await user.follow('Prepare the ensemble'),
       /^OrderedReady\ntrue\n.*\nzookeeper +N\/A +1 /,
     );
-    await user.follow('Add the sidecar with kustomize', RECIPES);
+    await user.follow('Add the sidecar with kustomize');
     await expectGatedEnsemble(user);
     await eventually({
       what: "the status page shows the ensemble through the API server's proxy",
@@ -59,7 +58,7 @@ clusterCase('quick', "the guide's commands for kustomize and its drill work as p
       },
     });
     await runGuideDrill({ api, namespace, ledger });
-    await user.follow('Remove the sidecar with kustomize', RECIPES);
+    await user.follow('Remove the sidecar with kustomize');
     await expectNoSidecar(user);
     return (await ledger.verify(MEMBERS)).summary;
   }),
@@ -106,15 +105,15 @@ clusterCase('whole', "the guide's commands for the values file work as printed",
 
     const uids = await listPodFields(user, '.metadata.uid');
     user.write('values.yaml', 'podManagementPolicy: OrderedReady\n');
-    await user.follow('Moving to OrderedReady', 'deploy/OPERATIONS.md');
+    await user.follow('Moving to OrderedReady');
     await user.run('kubectl rollout status statefulset/zookeeper');
     assert.equal(await listPodFields(user, '.metadata.uid'), uids);
 
     const values = readFileSync(join(deployFolder, 'helm/zookeeper-gate-values.yaml'), 'utf8');
     user.write('gate-values.yaml', values.replace(/image: \S+/, `image: ${IMAGES.probe}`));
-    await user.follow('Add the sidecar with Helm', RECIPES);
+    await user.follow('Add the sidecar with Helm');
     await expectGatedEnsemble(user);
-    await user.follow('Remove the sidecar with Helm', RECIPES);
+    await user.follow('Remove the sidecar with Helm');
     await expectNoSidecar(user);
     const withoutSidecars = await listPodFields(user, '.metadata.uid');
     await user.run('kubectl rollout status statefulset/zookeeper');

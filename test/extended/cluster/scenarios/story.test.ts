@@ -129,7 +129,7 @@ async function runPrintedCommands({ shell }: Story, lines: readonly string[]): P
 /** Applies the EnvoyFilter with the guide's command, while the pods have no sidecar yet. */
 async function shortenElections({ shell }: Story): Promise<void> {
   if (MESH.name !== 'Istio') return;
-  const [command = ''] = readCommandBlocks('deploy/RECIPES.md', 'In an Istio mesh').flat();
+  const [command = ''] = readCommandBlocks('In an Istio mesh').flat();
   assert.match(await shell.run(command.replace('quorum-probe/deploy', deployFolder)), /created/);
 }
 

@@ -6,7 +6,7 @@ import { eventually } from '../../../support/eventually.ts';
 import { clusterCase } from '../harness/case.ts';
 import { queryProbe, waitUntilHealthy } from '../harness/ensemble.ts';
 import { IMAGES } from '../harness/images.ts';
-import { GUIDE, type GuideReader, listPodFields, openGuide } from '../harness/install-guide.ts';
+import { type GuideReader, listPodFields, openGuide } from '../harness/install-guide.ts';
 import { readCodeBlocks, readPastedStatefulSet } from '../harness/manual.ts';
 import { makeNamespace } from '../harness/namespace.ts';
 import { previousCheckout } from '../harness/previous-release.ts';
@@ -65,7 +65,7 @@ async function applyPasted(
   image: string,
   partition = 0,
 ): Promise<void> {
-  const pasted = readPastedStatefulSet(step, join(previousCheckout, 'README.md'));
+  const pasted = readPastedStatefulSet(step, previousCheckout);
   const updateStrategy = { type: 'RollingUpdate', rollingUpdate: { partition } };
   user.write('statefulset.yaml', await renderZooKeeper({ spec: { updateStrategy } }));
   user.write('sidecar.yaml', pasted.replace(/(?<=image: )\S+/, image));
@@ -114,7 +114,7 @@ async function withChart(
     scrapeConfigs: [],
     later: ['quorum-probe-scrape', 'quorum-probe-rules'],
   });
-  const [printed = ''] = readCodeBlocks(GUIDE, 'Get one alert', 'sh');
+  const [printed = ''] = readCodeBlocks('Install the chart', 'sh');
   // This Prometheus has no operator, so it loads the chart's ConfigMaps.
   const options = `--namespace ${monitoring} --set scrape.kind=ConfigMap,rules.kind=ConfigMap`;
   const install = printed.replace('--namespace monitoring', options);
@@ -162,7 +162,7 @@ async function upgradeInjected(fixture: Fixture, user: GuideReader): Promise<str
     kubectl delete pod zookeeper-2`);
   await waitForImages(fixture, user, MIXED);
   await expectSafeStops(fixture);
-  const commands = readCodeBlocks(GUIDE, 'Install into plain files or kustomize', 'sh');
+  const commands = readCodeBlocks('Install into plain files or kustomize', 'sh');
   await user.run([addOptions, ...commands].join('\n'));
   const summary = await finishWriting(fixture, user);
   await expectSafeStops(fixture);

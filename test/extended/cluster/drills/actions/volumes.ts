@@ -17,8 +17,6 @@ import {
 import type { Action, ActionInput } from './action.ts';
 import { listPodNames } from './sentences.ts';
 
-const RUNBOOK = 'deploy/RUNBOOK.md';
-
 const claimSchema = z.object({
   metadata: z.object({ name: z.string(), namespace: z.string() }),
   spec: z.object({ storageClassName: z.string().default(''), volumeName: z.string().optional() }),
@@ -45,9 +43,8 @@ const replacedVolumes = new Set<string>();
 export function formatVolumeReturn(
   variables: Record<'NAMESPACE' | 'MEMBER' | 'CLAIM' | 'VOLUME', string>,
 ): string {
-  const [functions = ''] = readCodeBlocks(RUNBOOK, 'Start here', 'sh');
+  const [functions = ''] = readCodeBlocks('Start here', 'sh');
   const [commands = assert.fail('the runbook has no commands')] = readCodeBlocks(
-    RUNBOOK,
     'Restoring a retained volume',
     'sh',
   );
