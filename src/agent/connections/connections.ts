@@ -9,7 +9,6 @@ import {
   type Socket,
 } from '../../common/model/socket.ts';
 import { AMBIENT_TUNNEL_PORT } from '../../common/problems/mesh-advice.ts';
-import { groupBy } from '../../common/util/pure/collections.ts';
 import { MESH_INBOUND_REDIRECT_PORTS, MESH_OUTBOUND_REDIRECT_PORTS } from './mesh.ts';
 import type { SocketOwningProcess, SocketTableWithMesh } from './owners.ts';
 import {
@@ -248,7 +247,7 @@ function splitByOwner(
   classifyRow: (row: Socket) => SocketOwningProcess,
   captured: ReadonlySet<string>,
 ): { readonly application: readonly Socket[]; readonly proxied: readonly Socket[] } {
-  const classified = groupBy(rows, (row) =>
+  const classified = Map.groupBy(rows, (row) =>
     captured.has(toEndpointKey(row.local)) ? 'application' : classifyRow(row),
   );
   const application = [...(classified.get('application') ?? [])];

@@ -11,7 +11,6 @@ import {
   type Socket,
   type SocketTable,
 } from '../../common/model/socket.ts';
-import { groupBy } from '../../common/util/pure/collections.ts';
 
 const ISTIO_INBOUND = 15006;
 /** The ports on which mesh proxies accept redirected connections from other pods. */
@@ -129,7 +128,7 @@ function findProxyOwner(listeners: readonly Socket[]): Owner {
     ({ local, owner }) => PROXY_PORTS.has(local.port) && formatOwner(owner) !== null,
   );
   const listPorts = (rows: readonly Socket[]) => new Set(rows.map(({ local }) => local.port));
-  const [most] = [...groupBy(held, ({ owner }) => formatOwner(owner)).values()]
+  const [most] = [...Map.groupBy(held, ({ owner }) => formatOwner(owner)).values()]
     .filter((rows) => rows.some(({ local }) => MESH_REDIRECT_PORTS.includes(local.port)))
     .sort((a, b) => listPorts(b).size - listPorts(a).size);
   return most?.[0]?.owner ?? { kind: 'unknown' };

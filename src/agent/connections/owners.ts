@@ -7,7 +7,6 @@ import {
   isMeshProxySourceAddress,
   type Socket,
 } from '../../common/model/socket.ts';
-import { groupBy } from '../../common/util/pure/collections.ts';
 import {
   isBoundToNonPodAddress,
   MESH_INBOUND_REDIRECT_PORTS,
@@ -154,7 +153,7 @@ function findListenerOwners({ table, mesh, profile: { ports } }: SocketTableWith
   const numbers = new Set(required.flatMap((spec) => spec.ports));
   const held = listeners.filter(({ local }) => numbers.has(local.port));
   const findOwnersOfAllPorts = (some: readonly Socket[]): string[] =>
-    [...groupBy(some, ({ owner }) => formatOwner(owner))].flatMap(([name, own]) => {
+    [...Map.groupBy(some, ({ owner }) => formatOwner(owner))].flatMap(([name, own]) => {
       const open = new Set(own.map(({ local }) => local.port));
       const holdsAll = required.every((spec) => spec.ports.some((port) => open.has(port)));
       return name !== null && holdsAll ? [name] : [];

@@ -1,6 +1,5 @@
 import type { LinkState, TcpStallReason } from '../../common/model/link.ts';
 import type { Address, Socket, TcpState } from '../../common/model/socket.ts';
-import { groupBy } from '../../common/util/pure/collections.ts';
 
 /**
  * A connection counts as stalled after this many consecutive retransmissions. The third occurs about 1.4 s after
@@ -62,7 +61,7 @@ export function pickWorseLinkState(a: LinkState, b: LinkState): LinkState {
 
 /** Groups sockets by remote address. Each group ends with its healthiest socket, which `pop()` returns first. */
 export function groupByRemoteAddress(rows: readonly Socket[]): Map<Address, Socket[]> {
-  const groups = groupBy(rows, ({ remote }) => remote.address);
+  const groups = Map.groupBy(rows, ({ remote }) => remote.address);
   for (const group of groups.values()) group.sort(compareSocketsByHealth);
   return groups;
 }

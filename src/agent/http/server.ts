@@ -1,7 +1,6 @@
 import type { IncomingMessage, RequestListener, Server, ServerOptions } from 'node:http';
 import type { Socket } from 'node:net';
 import { http } from '../../common/util/node-http.ts';
-import { groupBy } from '../../common/util/pure/collections.ts';
 
 interface ListenOptions {
   /** The address to listen on; `null` for all addresses of both families. */
@@ -253,7 +252,7 @@ function trackClients(server: Server, maxConnections: number) {
 
   function evictAbove(limit: number): void {
     if (waiting.size <= limit) return;
-    const queues = [...groupBy([...waiting], ([, { address }]) => address).values()];
+    const queues = [...Map.groupBy([...waiting], ([, { address }]) => address).values()];
     while (waiting.size > limit) {
       const oldest = queues.reduce((a, b) => (b.length > a.length ? b : a)).shift();
       if (oldest === undefined) return;

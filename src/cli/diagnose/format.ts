@@ -5,7 +5,6 @@ import {
   mergeNotes,
   removeCommands,
 } from '../../common/problems/steps.ts';
-import { groupBy } from '../../common/util/pure/collections.ts';
 import { joinWithAnd } from '../../common/util/pure/lists.ts';
 import {
   applyStyle,
@@ -132,7 +131,9 @@ function formatObservations(
   // A member that is down has probably taken the others' quorum with it. Otherwise, the member that
   // differs from the others is the most likely origin.
   const groups = [
-    ...groupBy(observed, ({ observations }) => observations.join().replace(/\d+/g, '')).values(),
+    ...Map.groupBy(observed, ({ observations }) =>
+      observations.join().replace(/\d+/g, ''),
+    ).values(),
   ].sort((a, b) => Number(a.every(isRunning)) - Number(b.every(isRunning)) || a.length - b.length);
   const rows = groups
     .slice(0, MAX_OBSERVED_MEMBERS)
@@ -161,7 +162,7 @@ function mergeMissingDataMessages(
 ): string[] {
   const findMember = (gap: string): string =>
     members.find(({ name }) => name === gap.split(/[: ]/, 1)[0])?.name ?? '';
-  const groups = groupBy(new Set(gaps), (gap) => gap.replaceAll(findMember(gap), ''));
+  const groups = Map.groupBy(new Set(gaps), (gap) => gap.replaceAll(findMember(gap), ''));
   return [...groups.values()].map(([gap = '', ...others]) =>
     others.length === 0 ? gap : `${gap} (also ${joinWithAnd(others.map(findMember))})`,
   );

@@ -2,7 +2,6 @@
 
 import { isReadable } from '../../common/model/server-status.ts';
 import type { RolloutRisk } from '../../common/problems/rollout-risks.ts';
-import { groupBy } from '../../common/util/pure/collections.ts';
 import { joinWithAnd } from '../../common/util/pure/lists.ts';
 import type { CollectedEnsembleData, CollectedPod } from '../diagnose/collect/collection.ts';
 import { removeServerStatus } from '../diagnose/decode.ts';
@@ -137,7 +136,7 @@ export function listSources(inspection: EnsembleInspectionResult): Source[] {
 /** Returns a subject such as "the status of db-0 and db-1". */
 export function formatSources(sources: readonly Source[]): string {
   return joinWithAnd(
-    [...groupBy(sources, ({ title }) => title)].map(([title, group]) => {
+    [...Map.groupBy(sources, ({ title }) => title)].map(([title, group]) => {
       const pods = group.flatMap(({ pod }) => pod ?? []);
       return pods.length === 0 ? title : `${title} of ${joinWithAnd(pods)}`;
     }),

@@ -1,7 +1,6 @@
 import type { PortOverride } from '../../common/model/profile.ts';
 import { listConfigurablePorts, type Profile } from '../../common/model/profile.ts';
 import type { VoterWeight } from '../../common/model/vote-weights.ts';
-import { groupBy } from '../../common/util/pure/collections.ts';
 import { CLI_RULES } from '../../systems/cli.ts';
 import type { DetectionRules } from '../../systems/shared/detection.ts';
 import { type ContainerSummary, matchesContainer } from './containers.ts';
@@ -360,7 +359,7 @@ function parseMemberList(
     .map((matches): DeclaredVoter => {
       const addresses = matches.map(parseMemberAddress);
       const [host = '', ...otherHosts] = new Set(addresses.map((address) => address.host));
-      const portsByRole = groupBy(
+      const portsByRole = Map.groupBy(
         addresses.flatMap(({ ports }) => ports),
         ({ role }) => role,
       );

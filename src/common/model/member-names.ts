@@ -1,5 +1,3 @@
-import { groupBy } from '../util/pure/collections.ts';
-
 /** Returns a member's short name for messages and diagrams. */
 export type NameShortener = (name: string) => string;
 
@@ -14,7 +12,7 @@ export function createNameShortener(
   const full = new Map(
     members.map(({ name, pod }) => [name, isAddress.test(name) ? (pod ?? name) : name]),
   );
-  const byLabel = groupBy(full.values(), getFirstDnsLabel);
+  const byLabel = Map.groupBy(full.values(), getFirstDnsLabel);
   return (name) => {
     const short = getFirstDnsLabel(full.get(name) ?? name);
     return (byLabel.get(short)?.length ?? 0) > 1 ? name : short;

@@ -1,5 +1,3 @@
-import { groupBy } from '../util/pure/collections.ts';
-
 /**
  * A group of members in a cluster with weighted votes. The group counts toward the quorum if
  * members with more than half of its total weight are present.
@@ -36,7 +34,7 @@ export function listVoterWeights({ groups }: VoteWeights): NamedVoterWeight[] {
 
 /** Reverses `listVoterWeights`. Returns null if no voter has a weight. */
 export function groupVoterWeights(voters: readonly NamedVoterWeight[]): VoteWeights | null {
-  const groups = [...groupBy(voters, ({ group }) => group).values()].map((members) => ({
+  const groups = [...Map.groupBy(voters, ({ group }) => group).values()].map((members) => ({
     totalWeight: members[0]?.groupWeight ?? 0,
     weights: new Map(members.map(({ name, weight }) => [name, weight])),
   }));

@@ -1,7 +1,6 @@
 import { readSignatureSteps } from '../../agent/report/text-remedies.ts';
 import type { LogSignature } from '../../common/model/log-schema.ts';
 import type { Profile } from '../../common/model/profile.ts';
-import { groupBy } from '../../common/util/pure/collections.ts';
 import { createSection, type RunbookSection } from './sections.ts';
 import { renderRemedyMarkdown } from './steps-markdown.ts';
 
@@ -18,7 +17,7 @@ export function createLogEntries(profiles: readonly Profile[]): readonly Runbook
       signature,
     })),
   );
-  return [...groupBy(signatures, ({ signature }) => signature.code)]
+  return [...Map.groupBy(signatures, ({ signature }) => signature.code)]
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .map(([code, group]) => createSection(`### ${code}\n\n${describeSignatures(group)}\n\n`));
 }
@@ -33,12 +32,12 @@ function nameLogSource(title: string, { code }: LogSignature): string {
 
 /** Describes the signatures of one code. Systems that have the same text share a paragraph. */
 function describeSignatures(signatures: readonly SystemSignature[]): string {
-  const byRemedy = groupBy(signatures, ({ signature }) =>
+  const byRemedy = Map.groupBy(signatures, ({ signature }) =>
     renderRemedyMarkdown(readSignatureSteps(signature), signature.code, escapeMarkdown),
   );
   return [...byRemedy]
     .flatMap(([remedy, sameRemedy]) => [
-      ...[...groupBy(sameRemedy, ({ signature }) => describeMeaning(signature))].map(
+      ...[...Map.groupBy(sameRemedy, ({ signature }) => describeMeaning(signature))].map(
         ([meaning, sameMeaning]) => `**In the log of ${listSystems(sameMeaning)}:** ${meaning}`,
       ),
       remedy,

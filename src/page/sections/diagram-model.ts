@@ -1,5 +1,4 @@
 import type { PeerReport } from '../../common/model/report.ts';
-import { groupBy } from '../../common/util/pure/collections.ts';
 import {
   type ConnectionFault,
   classifyFaultyConnection,
@@ -71,7 +70,7 @@ export function buildDiagramPeers(state: PageState): readonly DiagramPeer[] {
   const others = links.filter(
     (link) => link.peer !== null && !peers.some((peer) => isConnectionToPeer(peer, link)),
   );
-  const unlisted = [...groupBy(others, ({ peer }) => peer ?? '')].map(
+  const unlisted = [...Map.groupBy(others, ({ peer }) => peer ?? '')].map(
     ([name, own]): DiagramPeer => ({
       name,
       addresses: [],
@@ -96,7 +95,7 @@ function inferPeerStatus(links: readonly DisplayedConnection[]): PeerReport['sta
 }
 
 function groupIntoLines(links: readonly DisplayedConnection[]): readonly DiagramConnectionLine[] {
-  const groups = groupBy(links, (link) =>
+  const groups = Map.groupBy(links, (link) =>
     [link.role, link.port, link.direction, link.state].join(' '),
   );
   return [...groups.values()].flatMap((group) =>

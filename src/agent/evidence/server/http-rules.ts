@@ -11,7 +11,7 @@ import {
   compileProfilePattern,
   type ProfilePattern,
 } from '../../../common/util/profile-pattern.ts';
-import { groupBy, memoizeLast } from '../../../common/util/pure/collections.ts';
+import { memoizeLast } from '../../../common/util/pure/collections.ts';
 import { getField } from '../../../common/util/pure/json-fields.ts';
 import { validateReportedMemberList } from '../../../systems/shared/status/adapter.ts';
 import { extractHost } from '../../../systems/shared/status/hosts.ts';
@@ -108,7 +108,7 @@ function describeUnreadRefusal(
   budget: BacktrackingBudget,
 ): Pick<ServerStatus, 'unreadRefusal'> {
   const expected = requests.filter(({ when = {} }) => matchesAll(responses, when, budget));
-  for (const [refusal, group] of groupBy(rules, (rule) => rule.refusal)) {
+  for (const [refusal, group] of Map.groupBy(rules, (rule) => rule.refusal)) {
     const fields = group.flatMap(({ when }) => Object.keys(when));
     const sources = expected.filter(({ name }) => fields.some((one) => one.startsWith(`${name}.`)));
     const [path] = sources[0]?.path.split('?') ?? [];

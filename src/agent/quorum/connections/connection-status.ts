@@ -6,7 +6,7 @@ import {
 } from '../../../common/model/profile.ts';
 import type { PeerReport } from '../../../common/model/report.ts';
 import type { Socket } from '../../../common/model/socket.ts';
-import { groupBy, memoizeByObject } from '../../../common/util/pure/collections.ts';
+import { memoizeByObject } from '../../../common/util/pure/collections.ts';
 import {
   detectTcpStall,
   estimateAckWaitMs,
@@ -108,7 +108,7 @@ function listSockets(links: readonly Link[]): Socket[] {
 }
 
 const groupStalledLinksByRole = memoizeByObject(({ links }: ServerSockets) =>
-  groupBy(
+  Map.groupBy(
     links.filter(({ stall }) => stall === 'retransmission'),
     ({ role }) => role,
   ),

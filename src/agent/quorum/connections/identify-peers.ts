@@ -8,7 +8,7 @@ import {
   requiresConnectionInEachDirection,
 } from '../../../common/model/profile.ts';
 import { type Address, isIPv6, isLoopback } from '../../../common/model/socket.ts';
-import { groupBy, memoizeByObject } from '../../../common/util/pure/collections.ts';
+import { memoizeByObject } from '../../../common/util/pure/collections.ts';
 import { hasReceivedDataRecently } from '../../connections/stall.ts';
 import type { QuorumEvaluationInput } from '../input.ts';
 import {
@@ -225,7 +225,7 @@ export function replaceServiceIpsWithPodIps(
 
 /** Lists the peers that are connected in one direction only. Peers that are sending data come first. */
 function listOneWayPeers(links: readonly Link[], direction: ConnectionDirection): Address[] {
-  return [...groupBy(links, ({ peer }) => peer)]
+  return [...Map.groupBy(links, ({ peer }) => peer)]
     .flatMap(([address, own]) => {
       const isOneWay = own.every((link) => link.direction === direction);
       if (address === null || !isOneWay || !own.some(({ state }) => state === 'up')) return [];

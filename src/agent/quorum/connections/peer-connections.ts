@@ -1,6 +1,6 @@
 import type { Link, ServerSockets } from '../../../common/model/link.ts';
 import { type Address, formatFourTuple, type Socket } from '../../../common/model/socket.ts';
-import { groupBy, memoizeByObject } from '../../../common/util/pure/collections.ts';
+import { memoizeByObject } from '../../../common/util/pure/collections.ts';
 import { detectTcpStall } from '../../connections/stall.ts';
 import {
   type ConditionAge,
@@ -14,7 +14,7 @@ import type { PeerConnectionHistory } from '../input.ts';
 import { getReceiveQueueKey, isQueueStuck } from './queues.ts';
 
 const groupLinksByRole = memoizeByObject(({ links }: ServerSockets) =>
-  groupBy(links, ({ role }) => role),
+  Map.groupBy(links, ({ role }) => role),
 );
 
 /**

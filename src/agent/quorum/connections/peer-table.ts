@@ -1,7 +1,6 @@
 /** Builds the table of peers, from which the votes, the missing peers, the findings and the report are read. */
 import type { Link } from '../../../common/model/link.ts';
 import { getQuorumPort } from '../../../common/model/profile.ts';
-import { groupBy } from '../../../common/util/pure/collections.ts';
 import type { QuorumEvaluationInput } from '../input.ts';
 import {
   getPeerStatusFromConnections,
@@ -47,7 +46,7 @@ export function buildPeerTable(input: QuorumEvaluationInput): PeerTable {
   const { sockets, history, settings } = input;
   const spec = getQuorumPort(settings.profile);
   const { clientLinks, ambiguousCount, areClientsKnown } = findClients(input, spec);
-  const linksByAddress = groupBy(sockets.links, ({ peer }) => peer);
+  const linksByAddress = Map.groupBy(sockets.links, ({ peer }) => peer);
   const proxied = new Map(sockets.capturedPeers.map((peer) => [peer.address, peer]));
   const rows = [...new Set([...linksByAddress.keys(), ...proxied.keys()])].map((address): Peer => {
     const allLinks = linksByAddress.get(address) ?? [];

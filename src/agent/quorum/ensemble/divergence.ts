@@ -3,7 +3,6 @@
 import type { DataReading } from '../../../common/model/data-readings.ts';
 import type { EnsembleView } from '../../../common/model/ensemble.ts';
 import type { DigestGap } from '../../../common/model/vocabulary.ts';
-import { groupBy } from '../../../common/util/pure/collections.ts';
 
 /** How many more entries a member holds than a reference member did at the same position. */
 export interface DataOffset {
@@ -38,7 +37,7 @@ export function findDivergence(
   memberCount: number,
   { differing, agreeing }: DigestResults = { differing: [], agreeing: [] },
 ): Divergence | null {
-  const groups = [...groupBy(compared, ({ offset }) => offset).values()];
+  const groups = [...Map.groupBy(compared, ({ offset }) => offset).values()];
   if (groups.length < 2) {
     if (differing.length === 0) return null;
     // A mismatch alone does not show whether the member or its leader is wrong.

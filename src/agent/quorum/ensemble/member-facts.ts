@@ -13,7 +13,6 @@ import type { MemberReport } from '../../../common/model/evidence.ts';
 import { holdsShards, type QuorumRule } from '../../../common/model/profile.ts';
 import type { VoterState } from '../../../common/model/vocabulary.ts';
 import { groupVoterWeights, type VoteWeights } from '../../../common/model/vote-weights.ts';
-import { groupBy } from '../../../common/util/pure/collections.ts';
 import { findLeaders } from './leaders.ts';
 import type { VoterList } from './voter-list.ts';
 
@@ -158,7 +157,7 @@ function groupObservationsByMember(
   links: readonly MemberPairConnection[],
   witnesses: ReadonlySet<string>,
 ): ReadonlyMap<string, readonly LinkObservation[]> {
-  return groupBy(
+  return Map.groupBy(
     // Almost all pairs in a large ensemble are followers that have no connection and need none.
     links
       .filter(({ sight, need }) => need === 'needed' || sight[0] !== 'none' || sight[1] !== 'none')

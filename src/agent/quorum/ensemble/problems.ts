@@ -8,7 +8,6 @@ import {
 } from '../../../common/model/ensemble.ts';
 import { compareNames, createNameShortener } from '../../../common/model/member-names.ts';
 import { needsMajority, type QuorumRule } from '../../../common/model/profile.ts';
-import { groupBy } from '../../../common/util/pure/collections.ts';
 import { formatNameList } from '../../../common/util/pure/lists.ts';
 import type { MemberFacts } from './member-facts.ts';
 import { describePartition, type PartialPartition } from './partition.ts';
@@ -83,7 +82,7 @@ export function listEnsembleProblems(
   for (const { name } of view.mismatches)
     add('members', [name], `${shorten(name)} has a different member list`);
   const unknown = model.members.filter(({ serving }) => serving === null);
-  for (const [probe, members] of groupBy(unknown, ({ name }) => details.get(name)?.probe)) {
+  for (const [probe, members] of Map.groupBy(unknown, ({ name }) => details.get(name)?.probe)) {
     add(
       'unseen',
       members.map(({ name }) => name),

@@ -1,4 +1,3 @@
-import { groupBy } from '../../../common/util/pure/collections.ts';
 import { computeMajorityThreshold } from '../members/resolve-members.ts';
 import type { VoterList } from './voter-list.ts';
 
@@ -18,7 +17,7 @@ export interface SplitBrainRisk {
  * writes. Adding or removing a single voter is always safe, whereas going from three voters to five is not.
  */
 export function findSplitBrainRisk(lists: readonly NamedVoters[]): SplitBrainRisk | null {
-  const groups = groupBy(lists, ({ voters }) => voters.toSorted().join(' '));
+  const groups = Map.groupBy(lists, ({ voters }) => voters.toSorted().join(' '));
   const distinct = [...groups.values()].flatMap((group) => group.slice(0, 1));
   for (const [index, first] of distinct.entries()) {
     for (const second of distinct.slice(index + 1)) {

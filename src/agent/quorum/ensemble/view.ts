@@ -27,7 +27,6 @@ import {
 } from '../../../common/model/profile.ts';
 import type { PeerReport, Report } from '../../../common/model/report.ts';
 import type { Address } from '../../../common/model/socket.ts';
-import { groupBy } from '../../../common/util/pure/collections.ts';
 import { createMemberAliasResolver, type MemberAliasResolver } from '../members/name-resolver.ts';
 import { listActingLeaders } from './leaders.ts';
 import { isPeerUnreachable, MAX_MEMBERS_FOR_PAIR_CHECKS } from './partition.ts';
@@ -266,7 +265,9 @@ function indexReport(report: MemberReport, resolveName: MemberAliasResolver) {
   return {
     report,
     statuses,
-    links: groupBy(links.entries, ({ role, peer }) => toLinkKey(role, peer && resolveName(peer))),
+    links: Map.groupBy(links.entries, ({ role, peer }) =>
+      toLinkKey(role, peer && resolveName(peer)),
+    ),
     rolesWithUnknownPeers: new Set(withUnknownPeers.map(({ role }) => role)),
     hasUnnamedVotes:
       (quorum.votes ?? 0) > 1 + peers.entries.filter(({ status }) => status === 'linked').length,

@@ -1,6 +1,5 @@
 import type { MemberReport } from '../../../common/model/evidence.ts';
 import { getFirstDnsLabel } from '../../../common/model/member-names.ts';
-import { groupBy } from '../../../common/util/pure/collections.ts';
 
 /** Translates a name or address from any member's report to the name that the local member uses. */
 export type MemberAliasResolver = (nameOrAddress: string) => string;
@@ -34,7 +33,7 @@ export function createMemberAliasResolver(
       if (known !== undefined) addAliases([name], known);
     }
   }
-  const byLabel = groupBy(localNames, getFirstDnsLabel);
+  const byLabel = Map.groupBy(localNames, getFirstDnsLabel);
   return (alias) => {
     const known = names.get(alias);
     if (known !== undefined) return known;

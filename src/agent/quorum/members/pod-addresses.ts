@@ -10,7 +10,6 @@ import {
   type Socket,
   type SocketTable,
 } from '../../../common/model/socket.ts';
-import { groupBy } from '../../../common/util/pure/collections.ts';
 import { type Member, resolveMembers } from './resolve-members.ts';
 
 // Kubernetes lists only the addresses of a pod's default network in `status.podIPs`, from which the
@@ -111,7 +110,7 @@ function listOtherLocalAddresses(
 
 function findAddressesThatSharePort(listeners: readonly Socket[]): ReadonlySet<Address> {
   return new Set(
-    [...groupBy(listeners, ({ local }) => local.port).values()].flatMap((rows) => {
+    [...Map.groupBy(listeners, ({ local }) => local.port).values()].flatMap((rows) => {
       const addresses = new Set(rows.map(({ local }) => local.address));
       return addresses.size > 1 ? [...addresses] : [];
     }),

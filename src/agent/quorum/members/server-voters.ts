@@ -9,7 +9,7 @@ import type {
   HostName,
 } from '../../../common/model/settings.ts';
 import { groupVoterWeights } from '../../../common/model/vote-weights.ts';
-import { groupBy, memoizeLast } from '../../../common/util/pure/collections.ts';
+import { memoizeLast } from '../../../common/util/pure/collections.ts';
 import { findLeaderMembers } from './leader-members.ts';
 import {
   findMemberByAddress,
@@ -232,7 +232,7 @@ function createMemberFinder(
   names: DnsAnswers,
 ): (hosts: readonly string[]) => ConfiguredEnsembleMember | undefined {
   const byName = new Map(known.map((member) => [member.name, member]));
-  const byPodName = groupBy(known, ({ name }) => getFirstDnsLabel(name));
+  const byPodName = Map.groupBy(known, ({ name }) => getFirstDnsLabel(name));
   const findByHost = (host: string): ConfiguredEnsembleMember | undefined => {
     const addresses = names.get(host)?.addresses ?? [host];
     const [byAddress] = addresses.flatMap(

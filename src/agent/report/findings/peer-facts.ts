@@ -5,7 +5,6 @@ import {
   requiresConnectionInEachDirection,
 } from '../../../common/model/profile.ts';
 import type { Endpoint } from '../../../common/model/socket.ts';
-import { groupBy } from '../../../common/util/pure/collections.ts';
 import { formatNameList } from '../../../common/util/pure/lists.ts';
 import { getConditionAge, type TrackedConditionKey } from '../../quorum/conditions.ts';
 import { getConnectionsByPortName } from '../../quorum/connections/peer-connections.ts';
@@ -194,7 +193,7 @@ export function describeMissingPeers(
   const names = new Set(peers.map(({ name }) => name));
   const absent = listAbsentPods(evaluation).filter(({ name }) => names.has(name));
   const existing = peers.filter(({ name }) => !includesPeer(absent, name));
-  const groups = groupBy(existing, (peer) => getServerState(evaluation, peer));
+  const groups = Map.groupBy(existing, (peer) => getServerState(evaluation, peer));
   const [stopped, faulty, running, unknown] = (
     ['stopped', 'faulty', 'running', 'unknown'] as const
   ).map((state) => formatNameList((groups.get(state) ?? []).map(({ name }) => name)));

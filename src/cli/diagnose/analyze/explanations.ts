@@ -1,5 +1,4 @@
 import type { Steps } from '../../../common/problems/steps.ts';
-import { groupBy } from '../../../common/util/pure/collections.ts';
 import { joinWithAnd } from '../../../common/util/pure/lists.ts';
 import type { LogErrorMatch } from '../logs/scanner.ts';
 import { readLogSteps } from '../problems/problem-steps.ts';
@@ -67,7 +66,7 @@ function fillInLoggedNumber(steps: Steps, lines: readonly string[]): Steps {
 export function mergeFailureExplanationsByCode(
   explanations: readonly MemberFailureExplanation[],
 ): DiagnosedProblem[] {
-  return [...groupBy(explanations, ({ code }) => code).values()].flatMap((group) => {
+  return [...Map.groupBy(explanations, ({ code }) => code).values()].flatMap((group) => {
     if (group[0] === undefined) return [];
     const { member: _, title, ...first } = group[0];
     // A pod with two servers can have the same problem in both.

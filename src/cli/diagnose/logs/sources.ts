@@ -1,5 +1,4 @@
 import type { Profile } from '../../../common/model/profile.ts';
-import { groupBy } from '../../../common/util/pure/collections.ts';
 import { sanitizeLine } from '../../../common/util/terminal.ts';
 import { DEFAULT_PROFILE } from '../../../systems/index.ts';
 import { PROFILES_WITH_LOGS } from '../../../systems/logs.ts';
@@ -214,7 +213,7 @@ function selectServers(
     (source) => source.analysis !== undefined && !(hasPods && isSurroundingText(source)),
   );
   const ignored = new Set<string>();
-  const servers = [...groupBy(analyzed, ({ pod }) => pod).values()].flatMap((containers) => {
+  const servers = [...Map.groupBy(analyzed, ({ pod }) => pod).values()].flatMap((containers) => {
     const selected = containers.filter(criteria.find((test) => containers.some(test)) ?? Boolean);
     for (const source of containers) {
       if (!selected.includes(source)) ignored.add(sanitizeLine(source.container));

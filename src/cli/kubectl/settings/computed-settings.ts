@@ -1,6 +1,5 @@
 /** Finds the settings that a script computes. Their text has only pieces of the value that the server gets. */
 
-import { groupBy } from '../../../common/util/pure/collections.ts';
 import type { ServerConfigSetting } from '../../shared/from-settings.ts';
 
 /** Each pattern captures a variable that takes several values: `for i in`, `read i`, `i++`, `++i`, `i+=` and `i=$((i + 1))`. */
@@ -23,7 +22,7 @@ export function listComputedNames(
   const names = new Set(
     scripts.flatMap((script) => LOOP_VARIABLES.flatMap((pattern) => listCaptures(script, pattern))),
   );
-  const users = groupBy(
+  const users = Map.groupBy(
     settings.flatMap(({ name, value }) =>
       listCaptures(value, REFERENCE).map((variable) => ({ name, variable })),
     ),

@@ -3,7 +3,6 @@
  * the pod. The result only warns, because the scheduler can choose another node or preempt other pods.
  */
 
-import { groupBy } from '../../../common/util/pure/collections.ts';
 import { joinWithAnd } from '../../../common/util/pure/lists.ts';
 import { sanitizeLine } from '../../../common/util/terminal.ts';
 import { getObjects, type Kubectl } from '../../kubectl/kubectl.ts';
@@ -78,7 +77,7 @@ export function describeNodeRoom(
   const scheduled = pods.filter(({ spec }) => spec.nodeName);
   const unchecked: PodObject[] = [];
   const warnings: string[] = [];
-  for (const [node, tenants] of groupBy(scheduled, ({ spec }) => spec.nodeName ?? '')) {
+  for (const [node, tenants] of Map.groupBy(scheduled, ({ spec }) => spec.nodeName ?? '')) {
     const room = rooms.get(node);
     const growth = listGrowth(next, tenants);
     const excess = growth.filter(([resource, amount]) => amount > (room?.free[resource] ?? amount));

@@ -1,5 +1,4 @@
 import type { Socket } from '../../../common/model/socket.ts';
-import { groupBy } from '../../../common/util/pure/collections.ts';
 import type { HostSocketList } from './hosts.ts';
 import type { ServerPortsByPurpose } from './port-groups.ts';
 
@@ -135,7 +134,7 @@ function findUndercountedPorts(
     const outbound = established.filter(({ remote }) => remote.port === port);
     const accepted = established.filter(({ local }) => local.port === port);
     const peers = new Set(accepted.map(({ remote }) => remote.address));
-    return [...groupBy(outbound, ({ remote }) => remote.address)].some(
+    return [...Map.groupBy(outbound, ({ remote }) => remote.address)].some(
       ([peer, rows]) => rows.length < minimum && peers.has(peer),
     );
   };

@@ -5,7 +5,6 @@
 
 import type { Profile } from '../../../common/model/profile.ts';
 import { isLoopback, type Socket } from '../../../common/model/socket.ts';
-import { groupBy } from '../../../common/util/pure/collections.ts';
 import { findLocalConnectionPorts } from './contradictions.ts';
 import type { ServerPortsByPurpose } from './port-groups.ts';
 
@@ -143,7 +142,7 @@ export function findLoopbackPeerPorts(
   const listeners = sockets.filter(
     ({ state, local }) => state === 'listen' && links.has(local.port),
   );
-  return [...groupBy(listeners, ({ local }) => local.port)]
+  return [...Map.groupBy(listeners, ({ local }) => local.port)]
     .filter(([, rows]) => rows.every(({ local }) => isLoopback(local.address)))
     .map(([port]) => port);
 }

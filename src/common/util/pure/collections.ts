@@ -24,24 +24,9 @@ export function memoizeLast<Keys extends readonly unknown[], Value>(
   };
 }
 
-/** Groups items by a key. The items in each group keep their original order. */
-export function groupBy<Item, Key>(
-  items: Iterable<Item>,
-  getKey: (item: Item) => Key,
-): Map<Key, Item[]> {
-  const groups = new Map<Key, Item[]>();
-  for (const item of items) {
-    const key = getKey(item);
-    const group = groups.get(key);
-    if (group === undefined) groups.set(key, [item]);
-    else group.push(item);
-  }
-  return groups;
-}
-
 /** Returns all occurrences of the most frequent item. */
 export function findMostFrequent<Item>(items: Iterable<Item>): readonly Item[] {
-  const groups = [...groupBy(items, (item) => item).values()];
+  const groups = [...Map.groupBy(items, (item) => item).values()];
   return groups.sort((one, other) => other.length - one.length)[0] ?? [];
 }
 

@@ -4,7 +4,6 @@ import {
   type Link,
 } from '../../../../common/model/link.ts';
 import type { QuorumRule } from '../../../../common/model/profile.ts';
-import { groupBy } from '../../../../common/util/pure/collections.ts';
 import { isOneShotScan } from '../../conditions.ts';
 import {
   getSocketAge,
@@ -199,8 +198,8 @@ function evaluateFollower(
     linked.has(link.peer) && isPeerConnectionUsable(link, history) && !isIdle(link);
   // Find the most likely leader from the direction of each connection. A peer gains a point for
   // each connection on which it acts as a leader, and loses a point for each opposite connection.
-  const leaders = groupBy(withLeader, ({ peer }) => peer);
-  const followers = groupBy(withFollowers, ({ peer }) => peer);
+  const leaders = Map.groupBy(withLeader, ({ peer }) => peer);
+  const followers = Map.groupBy(withFollowers, ({ peer }) => peer);
   const countSurplus = ({ peer }: Link): number =>
     (leaders.get(peer)?.length ?? 0) - (followers.get(peer)?.length ?? 0);
   const working = withLeader.filter(isWorking);

@@ -1,7 +1,6 @@
 import type { PolicyDenial } from '../../../../common/model/evidence.ts';
 import { listPeerPorts } from '../../../../common/model/profile.ts';
 import { formatFindingRemedy } from '../../../../common/problems/finding-remedies.ts';
-import { groupBy } from '../../../../common/util/pure/collections.ts';
 import { formatNameList } from '../../../../common/util/pure/lists.ts';
 import type { Evaluation } from '../../../quorum/evaluation.ts';
 import type { CauseAndRemedy, FindingWithoutSeverity } from '../finding.ts';
@@ -61,7 +60,10 @@ export function explainPolicyDenial(
     const denial = getEnvoyStatus(evaluation)?.ports.get(number)?.denial;
     return denial === undefined ? [] : [{ number, denial }];
   });
-  const byPolicies = groupBy(denials, ({ denial }) => `${denial.action} ${namePolicies(denial)}`);
+  const byPolicies = Map.groupBy(
+    denials,
+    ({ denial }) => `${denial.action} ${namePolicies(denial)}`,
+  );
   const explanations = [...byPolicies.values()].flatMap(([first, ...others]) =>
     first === undefined
       ? []

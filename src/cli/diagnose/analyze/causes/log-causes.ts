@@ -1,5 +1,4 @@
 import { createStep, hasAction } from '../../../../common/problems/steps.ts';
-import { groupBy } from '../../../../common/util/pure/collections.ts';
 import type { ContainerState } from '../../collect/collection.ts';
 import { findLevel, isRoutineLevel } from '../../logs/line-kinds.ts';
 import { reportsFailure, summarizeMessage } from '../../logs/notable-messages.ts';
@@ -252,7 +251,7 @@ export function mergeExplanationsByQuote(
   });
   const origins = earlier.filter(({ severity }) => severity === 'critical');
   const warnings = earlier.filter((one) => !origins.includes(one));
-  const groups = groupBy([...origins, ...failures, ...warnings], (one) =>
+  const groups = Map.groupBy([...origins, ...failures, ...warnings], (one) =>
     isQuotedError(one) ? removeNumbers(one.title) : one.code,
   );
   return [...groups.values()].flatMap((group) => mergeFailureExplanationsByCode(group));

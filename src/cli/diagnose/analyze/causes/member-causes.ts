@@ -1,6 +1,5 @@
 import { formatSockets } from '../../../../agent/report/format.ts';
 import { createStep } from '../../../../common/problems/steps.ts';
-import { groupBy } from '../../../../common/util/pure/collections.ts';
 import { joinWithAnd } from '../../../../common/util/pure/lists.ts';
 import { quoteShellArgument } from '../../../../common/util/pure/shell.ts';
 import { SYSTEM_OUTAGE_REMEDIES } from '../../../../systems/index.ts';
@@ -108,7 +107,7 @@ export function groupMemberProblemsByCode(
   { members, profile }: AnalysisContext,
   all: readonly MemberFinding[],
 ): DiagnosedProblem[] {
-  return [...groupBy(all, ({ finding }) => finding.code)].flatMap(([code, group]) => {
+  return [...Map.groupBy(all, ({ finding }) => finding.code)].flatMap(([code, group]) => {
     const first = group.find(({ finding }) => finding.severity === 'critical') ?? group[0];
     if (first === undefined) return [];
     const names = [...new Set(group.map(({ name }) => name))];
@@ -120,7 +119,7 @@ export function groupMemberProblemsByCode(
     // A sidecar can send any code, including the name of an inherited property.
     const headline = Object.hasOwn(HEADLINES, code) ? HEADLINES[code] : undefined;
     // The summaries of these codes quote each server's own reason, and another cause needs another summary too.
-    const variants = groupBy(group, ({ finding }) =>
+    const variants = Map.groupBy(group, ({ finding }) =>
       CODES_WITH_OWN_REASON.includes(code) || finding.cause !== cause ? finding.summary : summary,
     );
     return createDiagnosedProblem({

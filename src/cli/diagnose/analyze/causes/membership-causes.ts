@@ -6,7 +6,6 @@ import { computeMajorityThreshold } from '../../../../agent/quorum/members/resol
 import { getQuorumPort } from '../../../../common/model/profile.ts';
 import { formatPodDeletion } from '../../../../common/problems/restart-steps.ts';
 import { addRequirement, createStep } from '../../../../common/problems/steps.ts';
-import { groupBy } from '../../../../common/util/pure/collections.ts';
 import { joinWithAnd } from '../../../../common/util/pure/lists.ts';
 import { formatVoters, includesMember, type MemberList } from '../../collect/member-lists.ts';
 import { listCauseSteps, RESTORE_VOTER_LIST } from '../../problems/cause-remedies.ts';
@@ -94,7 +93,7 @@ function groupByClusterId({ members }: AnalysisContext): SplitBrainSide[] {
   const serving = members.filter(
     ({ server }) => server?.state === 'serving' && server.clusterId !== null,
   );
-  return [...groupBy(serving, ({ server }) => server?.clusterId)].map(([id, group]) => ({
+  return [...Map.groupBy(serving, ({ server }) => server?.clusterId)].map(([id, group]) => ({
     members: listNames(group),
     description: `cluster ${id} has ${joinWithAnd(listNames(group))}`,
   }));

@@ -1,7 +1,6 @@
 /** Names the NetworkPolicies that close the servers' ports. Only a failed test connection confirms such a cause. */
 
 import { createStep } from '../../../../common/problems/steps.ts';
-import { groupBy } from '../../../../common/util/pure/collections.ts';
 import { formatNameList } from '../../../../common/util/pure/lists.ts';
 import type { ClosedPorts, DnsEgress } from '../../collect/collection.ts';
 import { listCauseSteps } from '../../problems/cause-remedies.ts';
@@ -58,7 +57,7 @@ function describePolicies({
     ...(clients ? [describeClosedPorts('policy-blocks-clients', clients, speaksForClients)] : []),
   ];
   // The peer ports and DNS share their codes. The remedy for the peer ports includes DNS, so it wins a tie.
-  return [...groupBy(problems, ({ code }) => code).values()].flatMap((group) =>
+  return [...Map.groupBy(problems, ({ code }) => code).values()].flatMap((group) =>
     group.toSorted((a, b) => rateEvidence(b) - rateEvidence(a)).slice(0, 1),
   );
 }

@@ -1,6 +1,5 @@
 import { isQuorum, type VoterList } from '../../../../agent/quorum/ensemble/voter-list.ts';
 import { needsMajority } from '../../../../common/model/profile.ts';
-import { groupBy } from '../../../../common/util/pure/collections.ts';
 import { joinWithAnd } from '../../../../common/util/pure/lists.ts';
 import { listCauseSteps } from '../../problems/cause-remedies.ts';
 import { type AnalysisContext, createDiagnosedProblem } from '../evaluate-member.ts';
@@ -29,7 +28,7 @@ export function findPlacementRisks({
   const voters = members.filter(({ name }) => voterList.voters.includes(name));
   const size = voterList.voters.length + voterList.unnamed;
   return FAILURE_DOMAINS.flatMap(({ kind, code, steps }) =>
-    [...groupBy(voters, (member) => member[kind] ?? null)].flatMap(([domain, group]) => {
+    [...Map.groupBy(voters, (member) => member[kind] ?? null)].flatMap(([domain, group]) => {
       const names = group.map(({ name }) => name);
       // No placement helps if the quorum cannot do without a single one of these voters.
       const isAvoidable = names.every((name) => survivesLoss(voterList, [name]));

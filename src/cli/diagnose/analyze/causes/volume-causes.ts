@@ -1,7 +1,6 @@
 /** Finds members that store their data in the same folder. */
 
 import type { Profile } from '../../../../common/model/profile.ts';
-import { groupBy } from '../../../../common/util/pure/collections.ts';
 import { joinWithAnd } from '../../../../common/util/pure/lists.ts';
 import { listCauseSteps } from '../../problems/cause-remedies.ts';
 import { hasTrait } from '../../problems/causes.ts';
@@ -32,7 +31,7 @@ export function findSharedVolumes({
   const withFileFaults = podCauses
     .filter((cause) => advisesChangingData(cause, profile))
     .flatMap((cause) => cause.members);
-  const shared = [...groupBy(mounts, ({ source }) => source).values()].find(
+  const shared = [...Map.groupBy(mounts, ({ source }) => source).values()].find(
     (group) =>
       new Set(group.map(({ member }) => member)).size > 1 &&
       group.some(
