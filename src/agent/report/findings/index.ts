@@ -45,7 +45,7 @@ import { appearsIsolated, doPeersBypassMesh, listQuorumTlsConditions } from './p
 import { detectUnreachablePeerSidecars } from './peer-sidecars.ts';
 import { PRIMARY_DETECTORS } from './primaries.ts';
 import { QUORUM_DETECTORS } from './quorum.ts';
-import { attributeSilenceToConfiguration } from './quorum-causes.ts';
+import { attributeSilenceToConfiguration } from './quorum-causes/index.ts';
 import { type RankedFinding, type RankingContext, rankFindings } from './ranking.ts';
 import { haveCommitsStalled, REPLICATION_DETECTORS } from './replication.ts';
 import { SERVER_DETECTORS } from './server.ts';

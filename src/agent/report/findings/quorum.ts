@@ -28,14 +28,14 @@ import {
   describeMissingPeers,
   listPeersWithoutWorkingConnection,
 } from './peer-facts.ts';
+import { explainMissingQuorum } from './quorum-causes/index.ts';
 import {
   adviseCheckingPeers,
-  explainMissingQuorum,
   explainTooFewPods,
   HUNG_SERVER_EXPLANATION,
-  listConnectionsToProxy,
-  listUnansweredDiscoveryAttempts,
-} from './quorum-causes.ts';
+} from './quorum-causes/members.ts';
+import { listConnectionsToProxy } from './quorum-causes/mesh.ts';
+import { listUnansweredDiscoveryAttempts } from './quorum-causes/network.ts';
 
 /** Detects that this member has no quorum. */
 export const QUORUM_DETECTORS: readonly ProblemDetector[] = [
