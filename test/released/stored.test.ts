@@ -74,7 +74,6 @@ test('a configuration with the options of the first release keeps its settings',
     [profile.ports[0]?.ports, mesh, bootstrap, settleMs, settings.ask, settings.logLevel],
     [[2181, 2281], 'none', false, 5000, ['srvr', 'envoy', 'peers'], 'warn'],
   );
-  assert.equal(settings.scan.hintIntervalMs, 250);
   assert.deepEqual(settings.ignored, []);
   assert.equal(scan(FOLLOWER, `--config=${file}`), 'learner ready 3');
 });

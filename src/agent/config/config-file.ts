@@ -1,6 +1,6 @@
 import { isMap, isNode, isScalar, Lexer, LineCounter, parseDocument, type YAMLError } from 'yaml';
 import { formatTypoSuggestion, quote, UsageError } from '../../common/input/usage-error.ts';
-import { SERVE_AND_SCAN_OPTIONS } from './options.ts';
+import { REMOVED_OPTIONS, SERVE_AND_SCAN_OPTIONS } from './options.ts';
 import type { RawSetting, RawSettings } from './sources.ts';
 
 /** Describes the YAML syntax that each type of option accepts. Error messages quote these texts. */
@@ -39,6 +39,7 @@ export function readConfigFile(
   }
   const settings = new Map<string, RawSetting>();
   for (const [key, value] of Object.entries(root)) {
+    if (REMOVED_OPTIONS.includes(key)) continue;
     const option = SERVE_AND_SCAN_OPTIONS.find(({ name }) => name === key);
     if (key === 'config') {
       throw new UsageError(

@@ -23,7 +23,6 @@ import {
   parsePort,
   parseRunbookUrl,
   parseSecretName,
-  percentOptionType,
   podListOptionType,
   podOptionType,
   portOverrideOptionType,
@@ -134,7 +133,6 @@ const RUN_AS_USER = createScalarOptionType(
     value === 'none' ? ('none' as const) : createIntegerOptionType(1, 2_147_483_647).parse(value),
   'UID|none',
 );
-const INTERVAL = createDurationOptionType('10ms', '30s');
 
 export const OUTPUT_OPTIONS = {
   output: defineScanOption('output', createEnumOptionType(['table', 'json', 'short']), {
@@ -325,48 +323,6 @@ export const SERVE_OPTIONS = {
   }),
   runbookUrl: defineServeOption('runbook-url', createScalarOptionType(parseRunbookUrl, 'URL'), {
     help: 'The URL of your copy of the runbook. The status page links each detected problem to URL#code, such as URL#no-quorum.',
-  }),
-};
-
-/** No installation needs these options, so they are undocumented. Tests and stored configurations set them. */
-export const SOCKET_SCAN_OPTIONS = {
-  hintIntervalMs: defineServeOption('scan-hint-interval', INTERVAL, {
-    default: '1s',
-    help: "How often the sidecar checks the known connections and the kernel's TCP counters for changes between full scans of the socket table.",
-  }),
-  minIntervalMs: defineServeOption('scan-min-interval', INTERVAL, {
-    default: '1s',
-    help: 'The minimum time between scans of the whole socket table while connections are changing.',
-  }),
-  maxIntervalMs: defineServeOption('scan-max-interval', INTERVAL, {
-    default: '5s',
-    help: 'The maximum time between scans of the whole socket table while connections are stable. A steady member waits three times as long while nobody reads its counts.',
-  }),
-  // `/livez` fails if the scan loop has not run for 60 s. This option is limited to 30 s, so that
-  // two scans fit into that time.
-  intervalCapMs: defineServeOption('scan-interval-cap', INTERVAL, {
-    default: '15s',
-    help: 'The maximum time between socket scans, even if scanning then exceeds its CPU budget. It is four times as long for a healthy member whose connections do not change at all. A report is marked as stale after twice this time.',
-  }),
-  confirmDelayMs: defineServeOption('scan-confirm-delay', INTERVAL, {
-    default: '200ms',
-    help: "How long to wait after a socket scan shows that the member's health has become worse, before a second scan confirms the result.",
-  }),
-  sliceMs: defineOption('scan-slice', createDurationOptionType('0.1ms', '1s'), {
-    default: '4ms',
-    help: 'How long a socket scan may block the event loop before it pauses to let HTTP requests be served.',
-  }),
-  busyShare: defineServeOption('scan-busy-share', percentOptionType, {
-    default: '2%',
-    help: 'The percentage of one CPU core that socket scans may use while connections are changing.',
-  }),
-  idleShare: defineServeOption('scan-idle-share', percentOptionType, {
-    default: '0.4%',
-    help: 'The percentage of one CPU core that socket scans may use while connections are stable.',
-  }),
-  rowCap: defineOption('scan-row-cap', createIntegerOptionType(1, 50_000), {
-    default: '4096',
-    help: 'The maximum number of connections between members that one socket scan keeps in memory.',
   }),
 };
 
@@ -624,15 +580,22 @@ export const SERVE_AND_SCAN_OPTION_GROUPS: OptionGroups = {
   Serving: listRemainingOptions(SERVE_OPTIONS),
 };
 
-export const SERVE_AND_SCAN_OPTIONS: readonly Option[] = [
-  ...Object.values(SERVE_AND_SCAN_OPTION_GROUPS).flat(),
-  ...Object.values(SOCKET_SCAN_OPTIONS),
-];
+export const SERVE_AND_SCAN_OPTIONS: readonly Option[] = Object.values(
+  SERVE_AND_SCAN_OPTION_GROUPS,
+).flat();
 
-/** Returns false for an option that the help, the completion and the manual omit. */
-export function isDocumented(option: Option): boolean {
-  return !Object.values<Option>(SOCKET_SCAN_OPTIONS).includes(option);
-}
+/** Configuration files and injected manifests of earlier releases can set these options, which have no effect. */
+export const REMOVED_OPTIONS: readonly string[] = [
+  'scan-hint-interval',
+  'scan-min-interval',
+  'scan-max-interval',
+  'scan-interval-cap',
+  'scan-confirm-delay',
+  'scan-slice',
+  'scan-busy-share',
+  'scan-idle-share',
+  'scan-row-cap',
+];
 
 /**
  * Returns the options that a command accepts. `scan` also accepts options that only affect `serve`,

@@ -20,12 +20,10 @@ import {
   DEFAULT_QUERY_SOURCES,
   ENSEMBLE_OPTIONS,
   INPUT_SOURCE_OPTIONS,
-  type Option,
   OUTPUT_OPTIONS,
   POD_OPTIONS,
   READINESS_OPTIONS,
   SERVE_OPTIONS,
-  SOCKET_SCAN_OPTIONS,
   STATUS_QUERY_OPTIONS,
   toEnvVarName,
 } from './options.ts';
@@ -38,6 +36,20 @@ import {
   resolveExclusiveOptions,
   withErrorContext,
 } from './sources.ts';
+
+const SCAN_SETTINGS: ScanSettings = {
+  hintIntervalMs: 1_000,
+  minIntervalMs: 1_000,
+  // A steady member waits three times as long while nobody reads its counts.
+  maxIntervalMs: 5_000,
+  // A report is stale after twice this time, and `/livez` fails if the loop has not run for 60 s.
+  intervalCapMs: 15_000,
+  confirmDelayMs: 200,
+  sliceMs: 4,
+  busyShare: 0.02,
+  idleShare: 0.004,
+  rowCap: 4_096,
+};
 
 /** The settings that `serve` and `scan` share. */
 export interface Settings
@@ -278,7 +290,7 @@ function resolveSharedSettings(
     podAddresses: pod.podAddresses,
     membersFile,
     givenPorts: [...(ports?.keys() ?? [])],
-    scan: resolveScanSettings(settings),
+    scan: SCAN_SETTINGS,
     socketSource: parseOption(settings, INPUT_SOURCE_OPTIONS.socketSource),
     ...listeners,
     ...queries,
@@ -341,43 +353,6 @@ function resolveQueries(settings: RawSettings, { name, status }: Profile) {
     ask: given.filter((source) => source !== 'srvr'),
     ignored: [`${describeOptionSource(settings, option)}: ${why}`],
   };
-}
-
-function resolveScanSettings(settings: RawSettings): ScanSettings {
-  const { hintIntervalMs, minIntervalMs, maxIntervalMs, intervalCapMs } = SOCKET_SCAN_OPTIONS;
-  const isGiven = settings.has(hintIntervalMs.name);
-  checkAscending(settings, [
-    ...(isGiven ? [hintIntervalMs] : []),
-    minIntervalMs,
-    maxIntervalMs,
-    intervalCapMs,
-  ]);
-  checkAscending(settings, [SOCKET_SCAN_OPTIONS.idleShare, SOCKET_SCAN_OPTIONS.busyShare]);
-  const values = parseOptions(settings, SOCKET_SCAN_OPTIONS);
-  // The quick check for changes (`hintIntervalMs`) must run at least as often as full socket scans
-  // (`minIntervalMs`).
-  return { ...values, hintIntervalMs: Math.min(values.hintIntervalMs, values.minIntervalMs) };
-}
-
-/** Throws a UsageError unless the values of the options are in ascending order. */
-function checkAscending(settings: RawSettings, options: readonly NumericOption[]): void {
-  options.slice(1).forEach((larger, index) => {
-    const smaller = options[index];
-    if (smaller === undefined || parseOption(settings, smaller) <= parseOption(settings, larger))
-      return;
-    throw new UsageError(
-      `${describeValue(settings, smaller)} exceeds ${describeValue(settings, larger)}; lower the first or raise the second`,
-    );
-  });
-}
-
-type NumericOption = Option<number> & { readonly default: string };
-
-function describeValue(settings: RawSettings, option: NumericOption): string {
-  const given = settings.get(option.name);
-  return given === undefined
-    ? `--${option.name} (${option.default} by default)`
-    : `${given.where} (${given.text.trim()})`;
 }
 
 function resolveScanSource(given: RawSettings): ScanInputSource {

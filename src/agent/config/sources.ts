@@ -14,6 +14,7 @@ import {
   ENV_VAR_PREFIX,
   listCommandOptions,
   type Option,
+  REMOVED_OPTIONS,
   SERVE_AND_SCAN_OPTIONS,
   toEnvVarName,
 } from './options.ts';
@@ -142,7 +143,7 @@ export function readEnvironment(environment: Environment): RawSettings {
     const option = optionByVariable.get(variable);
     if (option !== undefined) {
       settings.set(option.name, { text, source: 'environment', where: variable });
-    } else if (!isServiceLinkVariable(variable, text)) {
+    } else if (!isServiceLinkVariable(variable, text) && !isRemovedOption(variable)) {
       if (stripPrefix(variable) === 'PORT')
         throw new UsageError(
           `unknown environment variable ${quote(variable)}; use ${ENV_VAR_PREFIX}LISTEN for the sidecar's own port, or ${ENV_VAR_PREFIX}PORTS for the ports of the monitored server`,
@@ -159,6 +160,10 @@ export function readEnvironment(environment: Environment): RawSettings {
     }
   }
   return settings;
+}
+
+function isRemovedOption(variable: string): boolean {
+  return REMOVED_OPTIONS.some((name) => toEnvVarName({ name }) === variable);
 }
 
 /**

@@ -9,7 +9,6 @@ import {
   COMMANDS,
   type Command,
   GENERAL_OPTIONS,
-  isDocumented,
   listCommandOptions,
   type Option,
   type OptionGroups,
@@ -102,9 +101,7 @@ function formatCommandOptions(command: Command, width: number): readonly string[
     ];
   }
   const hasEffect = ({ only = command }: Option) => only === command;
-  const ignored = listCommandOptions(command).filter(
-    (option) => isDocumented(option) && !hasEffect(option),
-  );
+  const ignored = listCommandOptions(command).filter((option) => !hasEffect(option));
   const names = ignored.map(({ name }) => `--${name}`);
   return [
     ...formatOptionGroups(SERVE_AND_SCAN_OPTION_GROUPS, [command], width, hasEffect),
@@ -212,7 +209,7 @@ complete -o default -F _quorum_probe quorum-probe
 function generateValueCases(): string {
   const cases = COMMANDS.flatMap((command) =>
     listCommandOptions(command)
-      .filter((option) => isDocumented(option) && option.type.form !== null)
+      .filter((option) => option.type.form !== null)
       .map((option) => {
         const letter = option.short === undefined ? '' : `|${command}:-${option.short}`;
         return `    ${command}:--${option.name}${letter}) ${generateValueAction(option)} ;;`;
@@ -241,9 +238,7 @@ function listOptionChoices({ name, type }: Option): readonly string[] {
 
 function generateCommandCases(codes: readonly string[]): string {
   const cases = COMMANDS.map((command) => {
-    const flags = listCommandOptions(command)
-      .filter(isDocumented)
-      .map(({ name }) => `--${name}`);
+    const flags = listCommandOptions(command).map(({ name }) => `--${name}`);
     return `      ${command}) words="${[...listArgumentChoices(command, codes), ...flags, '--help'].join(' ')}" ;;`;
   });
   return [...cases, `      help) words="${COMMANDS.join(' ')}" ;;`].join('\n');

@@ -171,16 +171,6 @@ function parseDurationMs(text: string): number {
   return Number(figure ?? Number.NaN) * (MS_PER_UNIT.get(unit ?? '') ?? Number.NaN);
 }
 
-/** A percentage such as `2%`, parsed to the fraction 0.02. */
-export const percentOptionType: OptionValueType<number> = createScalarOptionType((text) => {
-  const figure = /^(\d{1,3}(?:\.\d{1,9})?)%$/.exec(text)?.[1];
-  const percent = Number(figure ?? Number.NaN);
-  if (percent > 0 && percent <= 100) return percent / 100;
-  throw new UsageError(
-    `${quote(text)} is not a valid CPU percentage; use a value such as 2% or 0.5%`,
-  );
-}, 'PERCENT');
-
 /** Parses a TCP port number from 1 to 65535. */
 export function parsePort(text: string): number {
   const port = /^\d{1,5}$/.test(text) ? Number(text) : Number.NaN;

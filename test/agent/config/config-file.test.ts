@@ -13,7 +13,7 @@ members: [zk-0.zk, 10.0.0.1]
 pod-ip: fd00::7
 replicas: 3
 bootstrap: false
-scan-idle-share: 0.5%
+settle: 0.5s
 ports:
   client: 2281
   quorum: [2888, 2889]
@@ -23,7 +23,7 @@ ports:
       'pod-ip': 'fd00::7',
       replicas: '3',
       bootstrap: 'false',
-      'scan-idle-share': '0.5%',
+      settle: '0.5s',
       ports: 'client=2281,quorum=2888+2889',
     },
   );

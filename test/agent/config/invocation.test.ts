@@ -78,9 +78,11 @@ test('runs serve with the defaults if there are no arguments', async () => {
   );
 });
 
-test('lowering --scan-min-interval also lowers the polling interval', async () => {
-  const { scan } = await resolveServe('--scan-min-interval=500ms');
-  assert.deepEqual([scan.hintIntervalMs, scan.minIntervalMs], [500, 500]);
+test('the variables of removed options in an injected manifest have no effect', async () => {
+  const environment = { QUORUM_PROBE_SCAN_MIN_INTERVAL: '500ms', QUORUM_PROBE_SCAN_ROW_CAP: '9' };
+  const invocation = await invoke({ argv: [], environment });
+  assert.ok(invocation.kind === 'serve');
+  assert.deepEqual(invocation.settings.scan, (await resolveServe()).scan);
 });
 
 test('warns about a configuration file that sets nothing', async () => {
@@ -135,8 +137,6 @@ test('every option of serve reaches its setting', async () => {
     '--listen=[::1]:0',
     '--log-level=debug',
     '--proc=/tmp/x/',
-    '--scan-max-interval=2s',
-    '--scan-busy-share=3%',
   );
   assert.equal(settings.evaluation.podName, 'zk-1');
   assert.deepEqual(settings.podAddresses, ['10.0.0.1', '10.0.0.2']);
@@ -155,8 +155,6 @@ test('every option of serve reaches its setting', async () => {
   assert.deepEqual(settings.listen, { host: '::1', port: 0 });
   assert.equal(settings.logLevel, 'debug');
   assert.equal(settings.procRoot, '/tmp/x');
-  assert.equal(settings.scan.maxIntervalMs, 2000);
-  assert.equal(settings.scan.busyShare, 0.03);
 });
 
 test('scan has no settle time, and sends requests only for the live host', async () => {

@@ -194,15 +194,6 @@ const REFUSALS: readonly (readonly [TestInputs, string])[] = [
     '--listen-health has port 4900, which --listen already uses; choose a different port',
   ],
   [
-    flags('--scan-busy-share=2'),
-    '--scan-busy-share: "2" is not a valid CPU percentage; use a value such as 2% or 0.5%',
-  ],
-  [
-    flags('--scan-interval-cap=2m'),
-    '--scan-interval-cap: "2m" is out of range; use a duration from 10ms to 30s',
-  ],
-  [flags('--scan-row-cap=many'), '--scan-row-cap: "many" is not a whole number from 1 to 50000'],
-  [
     flags('--ports=2181'),
     '--ports: "2181" does not have the format ROLE=PORT[+PORT]; use a value such as client=2181+2281',
   ],
@@ -285,25 +276,6 @@ const REFUSALS: readonly (readonly [TestInputs, string])[] = [
   [
     flags('--ensemble-size=1', '--observers=a'),
     '--observers: all members are listed as observers, but at least one must vote; list only the non-voting members',
-  ],
-  [
-    flags('--scan-max-interval=500ms'),
-    '--scan-min-interval (1s by default) exceeds --scan-max-interval (500ms); lower the first or raise the second',
-  ],
-  [
-    {
-      argv: ['--scan-hint-interval=2s'],
-      environment: { QUORUM_PROBE_SCAN_MIN_INTERVAL: '1500ms' },
-    },
-    '--scan-hint-interval (2s) exceeds QUORUM_PROBE_SCAN_MIN_INTERVAL (1500ms); lower the first or raise the second',
-  ],
-  [
-    flags('--scan-max-interval=20s'),
-    '--scan-max-interval (20s) exceeds --scan-interval-cap (15s by default); lower the first or raise the second',
-  ],
-  [
-    flags('--scan-busy-share=0.1%'),
-    '--scan-idle-share (0.4% by default) exceeds --scan-busy-share (0.1%); lower the first or raise the second',
   ],
 ];
 

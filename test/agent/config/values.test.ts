@@ -8,7 +8,6 @@ import {
   createIntegerOptionType,
   createListOptionType,
   flagOptionType,
-  percentOptionType,
   portOverrideOptionType,
 } from '../../../src/common/input/values.ts';
 
@@ -65,15 +64,6 @@ test('names the bounds if a duration is out of range', () => {
   });
   assert.equal(createDurationOptionType('10ms', '30s').parse('10ms'), 10);
   assert.equal(createDurationOptionType('10ms', '30s').parse('30s'), 30_000);
-});
-
-test('shares are percentages above 0 and up to 100', () => {
-  assert.equal(percentOptionType.parse('2%'), 0.02);
-  assert.equal(percentOptionType.parse('0.5%'), 0.005);
-  assert.equal(percentOptionType.parse('100%'), 1);
-  for (const text of ['0%', '101%', '2', '0.02', '%', '-1%', '1e1%']) {
-    assert.throws(() => percentOptionType.parse(text), UsageError, text);
-  }
 });
 
 test('counts are whole numbers within their bounds', () => {

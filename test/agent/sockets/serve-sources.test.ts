@@ -24,11 +24,6 @@ const AS_IN_A_POD = [
   ...['--no-new-privs', '--inh-caps=-all', '--bounding-set=-all'],
 ];
 const notRoot = process.getuid?.() === 0 ? false : 'root is needed to become another user';
-const OFTEN = [
-  '--scan-hint-interval=50ms',
-  '--scan-min-interval=50ms',
-  '--scan-max-interval=100ms',
-];
 
 /** Starts the sidecar in the current network namespace through `launcher`. */
 async function startSidecar(
@@ -36,7 +31,7 @@ async function startSidecar(
   { launcher = [], program = built.path }: { launcher?: string[]; program?: string },
 ) {
   const [file = '', ...args] = [
-    ...[...launcher, process.execPath, program, 'serve', '--listen=127.0.0.1:0', ...OFTEN],
+    ...[...launcher, process.execPath, program, 'serve', '--listen=127.0.0.1:0'],
     ...['--ensemble-size=3', '--bootstrap=false'],
   ];
   const child = spawn(file, args, { stdio: ['ignore', 'pipe', 'inherit'] });

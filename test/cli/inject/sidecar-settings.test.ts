@@ -41,7 +41,7 @@ for (const [args, error] of [
   ['--set=server-password=example --policy', /would write the password into the manifest/],
   ['--set=settle', /needs a value/],
   ['--set=server-uid=root', /--set server-uid: /],
-  ['--set=scan-min-interval=20s', /exceeds --scan-max-interval/],
+  ['--set=settle=2h', /--set settle: "2h"/],
   ['--set=settle=1s --set=settle=2s', /more than once/],
   ['--set=ask=peers --ask=server', /more than once/],
   ['--set=ensemble-size=3 --members=a,b,c', /mutually exclusive/],

@@ -6,12 +6,14 @@ import { type TestContext, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { member, PEERS, POD, row } from '../../agent/connections/rows.ts';
 import { createFakeProcDirectory } from '../../agent/loop/pod.ts';
+import { resolveTestPath } from '../../runner/parts.ts';
 import { buildProgram } from '../../support/built-program.ts';
 import { freePort } from '../../support/free-port.ts';
 import { IMAGE_FLAGS } from '../../support/image-flags.ts';
 import { makePipe } from '../../support/pipe.ts';
 
 const built = buildProgram();
+const FAST_CLOCK = `--import=${resolveTestPath('support/fast-clock.mjs')}`;
 
 const LINKED = [...member(POD, 'other'), row(`${POD}:40000`, `${PEERS[0]}:2888`)];
 /**
@@ -45,10 +47,8 @@ async function startSidecar(t: TestContext, output: number | 'pipe'): Promise<Ag
   const options = [
     ['--proc', pod.root, '--members', [POD, ...PEERS].join(), '--pod-ip', POD],
     ['--settle', '0s', '--listen', `127.0.0.1:${port}`],
-    ['--scan-hint-interval', '10ms', '--scan-min-interval', '10ms', '--scan-confirm-delay', '10ms'],
-    ['--scan-idle-share', '50%', '--scan-busy-share', '50%'],
   ];
-  const argv = [...IMAGE_FLAGS, built.path, 'serve', ...options.flat()];
+  const argv = [...IMAGE_FLAGS, FAST_CLOCK, built.path, 'serve', ...options.flat()];
   const child = spawn(process.execPath, argv, { env: {}, stdio: ['ignore', output, output] });
   t.after(() => child.kill('SIGKILL'));
   const get = async (path: string): Promise<string> => {

@@ -35,7 +35,7 @@ export interface Scenario extends Fault {
 const SETTLE_MS = 5000;
 /** How long the sidecar may take to see and confirm the new connection. */
 const DETECTION_MS = 1500;
-/** The sidecar notices the end of `SETTLE_MS` at its next check (`--scan-hint-interval`). */
+/** The sidecar notices the end of `SETTLE_MS` at its next check (`hintIntervalMs`). */
 const SCAN_INTERVAL_MS = 1000;
 /** A resumed server can leave its quorum and rejoin it unseen between two `srvr` polls. */
 const POLL_MS = 500;
