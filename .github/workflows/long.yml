@@ -47,7 +47,7 @@ jobs:
           persist-credentials: false
           fetch-depth: 0
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: git show 6c3deb5c:deploy/prometheus/rules.yaml >"$RUNNER_TEMP/released.yaml"
+      - run: git show b73eac1b:deploy/prometheus/rules.yaml >"$RUNNER_TEMP/released.yaml"
       - run: .ci/run node test/deploy/paging/compare.ts --details "$RUNNER_TEMP/released.yaml"
       - run: .ci/run node test/deploy/paging/compare-writers.ts
   kind:

@@ -79,7 +79,7 @@ const rows = Object.entries<Stack>(STACKS)
       return results;
     });
     const [shipped = [], ...others] = columns;
-    if (stack.releases === undefined && others.some((earlier) => isWorse(shipped, earlier))) {
+    if (others.some((earlier) => isWorse(shipped, earlier))) {
       console.error(`The shipped rules are worse on this stack: ${name}`);
       process.exitCode = 1;
     }

@@ -109,7 +109,7 @@ for (const name of [
 test('four changes of the scraped leader warn', { skip }, () => {
   const changes = defineHarmless('four changes of the leader', replacePods(STOPPED, 2, 1, 2, 1));
   assert.deepEqual(
-    listWarned(STACKS['Two of three sidecars are 0.10.0'], [changes, ...LOOK_ALIKES]),
+    listWarned(STACKS['Scrapes every 15 s, evaluations every 30 s'], [changes, ...LOOK_ALIKES]),
     [changes.name, changes.name],
   );
 });

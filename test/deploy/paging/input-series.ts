@@ -60,7 +60,7 @@ export function buildInputSeries(
     return formatSeries(scrapes, offsetSeconds, stack);
   };
   const sidecars = alignment.offsetSeconds.flatMap((offset, index) => {
-    const targets = simulatePod(history, index, stack.releases?.[index] ?? 'current');
+    const targets = simulatePod(history, index);
     const missing = stack.fixedTargets === 'static' ? { address: 0, samples: null } : null;
     return scrape(offset, (second, count) => {
       const target = targets[second] ?? missing;

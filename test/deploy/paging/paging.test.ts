@@ -8,7 +8,7 @@ import test from 'node:test';
 import { skipWithout } from '../../support/tools.ts';
 import { deployFolder } from '../render.ts';
 import { listHistories } from './all-histories.ts';
-import { CRASH_LOOPS, POD_CRASH_LOOPS, UNBROKEN_OUTAGES } from './histories.ts';
+import { CRASH_LOOPS, POD_CRASH_LOOPS } from './histories.ts';
 import { defineHarmless, type History, IN, LEADER, pods } from './history.ts';
 import { listRandomRuns, listRuns } from './input-series.ts';
 import { COMPARING_PAGES, isReturningMaster, listLeaderChanges } from './leader-changes.ts';
@@ -160,15 +160,5 @@ for (const scrapeSeconds of SCRAPE_INTERVALS_SECONDS) {
     const stack = { ...STACKS['Replaced pods keep their instance'], scrapeSeconds };
     const rules = readPagingRules(RULES_FILE, ['QuorumTwoLeaders']);
     assert.deepEqual(listFaults(scoreRuns(rules, stack, listRandomRuns(histories))), []);
-  });
-}
-
-for (const stack of ['Two of three sidecars are 0.10.0', 'All sidecars are 0.10.0'] as const) {
-  test(`unbroken outages and long pauses page, but a rollout does not: ${stack}`, { skip }, () => {
-    const histories = [
-      ...UNBROKEN_OUTAGES,
-      ...['zookeeper-repeated-pauses', 'a rollout with three elections'].map(findHistory),
-    ];
-    assert.deepEqual(listFaults(score(stack, histories)), []);
   });
 }

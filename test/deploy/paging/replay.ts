@@ -40,7 +40,7 @@ export async function serveHistories(
       namespace: `${namespace}`,
       pod: `db-${index}`,
       scraping,
-      timeline: simulatePod(history, index, 'current'),
+      timeline: simulatePod(history, index),
     })),
   );
   const podsByPath = new Map(pods.map((each) => [`/${each.namespace}/${each.pod}`, each]));

@@ -9,8 +9,6 @@ import {
 import { listFindingCodes } from '../../../src/common/problems/findings.ts';
 import type { History, Member } from './history.ts';
 
-export type Release = 'current' | '0.10.0';
-
 /** The keys have the form `metric` or `metric,label="value"`. */
 export type Samples = Readonly<Record<string, number>>;
 
@@ -24,15 +22,11 @@ export interface Target {
 const LOST_PEERS: readonly string[] = ['peer-missing', ...listFindingCodes('network-fault')];
 
 /** Returns the pod's target for each second, or null while the pod is gone. */
-export function simulatePod(
-  { states }: History,
-  index: number,
-  release: Release,
-): (Target | null)[] {
+export function simulatePod({ states }: History, index: number): (Target | null)[] {
   const timeline = states.map(({ pods }) => pods[index] ?? 'gone');
   const members = [...new Set(timeline)].filter((pod) => typeof pod !== 'string');
   let address = 0;
-  let scan = createSidecar(members, release, 0);
+  let scan = createSidecar(members, 0);
   let seen: Member | null = null;
   return timeline.map((pod, second) => {
     if (pod === 'gone') return null;
@@ -40,7 +34,7 @@ export function simulatePod(
     if (previous === 'gone') address += 1;
     if (pod === 'rebooting') return { address, samples: null };
     if (previous === 'gone' || previous === 'rebooting') {
-      scan = createSidecar(members, release, second);
+      scan = createSidecar(members, second);
       seen = null;
     }
     // While its scrapes fail, a sidecar goes on seeing the last state.
@@ -53,7 +47,6 @@ export function simulatePod(
 /** A label value that applies to none of the `members` would always be 0, and is left out to save time. */
 function createSidecar(
   members: readonly Member[],
-  release: Release,
   startedAtSeconds: number,
 ): (member: Member, nowMs: number) => Samples {
   const codes = [...new Set(members.flatMap(({ findings = [] }) => findings))];
@@ -78,7 +71,7 @@ function createSidecar(
     const setWhileActive = (series: string, isActive: boolean, isAlwaysExported = false): void => {
       if (isActive) lastActiveMs.set(series, nowMs);
       const isRecent = nowMs - (lastActiveMs.get(series) ?? -Infinity) <= ENDED_SERIES_MS;
-      if (isRecent || isAlwaysExported || release === '0.10.0') samples[series] = Number(isActive);
+      if (isRecent || isAlwaysExported) samples[series] = Number(isActive);
     };
     for (const each of roles)
       samples[`quorum_probe_member_role,role="${each}"`] = Number(each === role);
@@ -95,8 +88,7 @@ function createSidecar(
     quorumTimer = updateOutageTimer(quorumTimer, nowMs, isLost, isInterrupted);
     writesTimer = updateOutageTimer(writesTimer, nowMs, blockedBy !== undefined);
     samples['quorum_probe_quorum_lost'] = Number(isOutage(quorumTimer));
-    if (release !== '0.10.0')
-      setWhileActive('quorum_probe_outage_cause,cause="A member has no quorum"', isLost);
+    setWhileActive('quorum_probe_outage_cause,cause="A member has no quorum"', isLost);
     samples['quorum_probe_primary'] = Number(isPrimary);
     for (const reason of reasons) {
       const isFailing = isOutage(writesTimer) && reason === latestReason;

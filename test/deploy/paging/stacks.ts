@@ -1,5 +1,4 @@
 /** Models of monitoring stacks, for promtool. Each differs from plain Prometheus in one respect. */
-import type { Release } from './sidecar-model.ts';
 
 export interface Rule {
   readonly alert?: string | undefined;
@@ -22,8 +21,6 @@ export interface Stack {
    * `discovered` one leaves service discovery, as a pod on the host's network does.
    */
   readonly fixedTargets?: 'static' | 'discovered';
-  /** The release of each pod's sidecar. The default is the current one. */
-  readonly releases?: readonly Release[];
 }
 
 export const SCRAPE_INTERVALS_SECONDS = [5, 10, 15, 20, 30, 60];
@@ -58,8 +55,6 @@ export const STACKS = {
   },
   'Static targets': { ...DEFAULT, fixedTargets: 'static' },
   'Replaced pods keep their instance': { ...DEFAULT, fixedTargets: 'discovered' },
-  'Two of three sidecars are 0.10.0': { ...DEFAULT, releases: ['current', '0.10.0', '0.10.0'] },
-  'All sidecars are 0.10.0': { ...DEFAULT, releases: ['0.10.0', '0.10.0', '0.10.0'] },
 } as const satisfies Readonly<Record<string, Stack>>;
 
 function orderGroups(order: (replicas: Rule[], others: Rule[]) => Rule[]): Stack {
