@@ -2,7 +2,11 @@ import type { ShutdownRequestStatus } from '../common/model/report.ts';
 import type { StopAnswer } from '../common/model/stop-checks.ts';
 import { SETTLE_MS } from '../common/model/stop-checks.ts';
 import { MEMORY_MS } from './checks/stop-facts.ts';
-import { createStopDecider, type StopDeciderDependencies } from './stop-decider.ts';
+import { createStopDecider } from './stop-decider.ts';
+import type { StopObserverDependencies } from './stop-observer.ts';
+import { createStopObserver } from './stop-observer.ts';
+import type { StopTestDependencies } from './stop-tests.ts';
+import { createStopTests } from './stop-tests.ts';
 
 /**
  * How often the sidecar checks again whether the local server may shut down, while a
@@ -10,7 +14,7 @@ import { createStopDecider, type StopDeciderDependencies } from './stop-decider.
  */
 const POLL_INTERVAL_MS = 200;
 
-interface StopDependencies extends StopDeciderDependencies {
+interface StopDependencies extends StopObserverDependencies, StopTestDependencies {
   /**
    * Records the pending shutdown in this member's report, where the other members' sidecars can see
    * it. `null` clears the record.
@@ -69,7 +73,7 @@ interface ShutdownTracker {
  */
 export function createPreStopCoordinator(dependencies: StopDependencies): PreStopCoordinator {
   const { clock, wallClock, asked } = dependencies;
-  const decide = createStopDecider(dependencies);
+  const decide = createStopDecider(createStopObserver(dependencies), createStopTests(dependencies));
   const waiting = new Set<PendingRequest>();
   let stop: ShutdownTracker | null = null;
   let stopPolling: () => void = () => {};

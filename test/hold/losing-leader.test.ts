@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { isLosingLeader } from '../../src/hold/stop-decider.ts';
+import { isLosingLeader } from '../../src/hold/stop-observer.ts';
 import { zookeeper } from '../../src/systems/zookeeper/profile.ts';
 import { simulate } from '../agent/quorum/simulated-ensemble.ts';
 

@@ -1,4 +1,5 @@
 // This file pins which checks a stop gets, so that none can disappear unnoticed.
+
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { readRolloutArguments } from '../../../src/cli/rollout/arguments.ts';
@@ -12,6 +13,10 @@ import {
 } from '../../../src/common/model/server-status.ts';
 import { assessStop } from '../../../src/hold/checks/assess-stop.ts';
 import { createStopDecider } from '../../../src/hold/stop-decider.ts';
+import type { StopObserverDependencies } from '../../../src/hold/stop-observer.ts';
+import { createStopObserver } from '../../../src/hold/stop-observer.ts';
+import type { StopTestDependencies } from '../../../src/hold/stop-tests.ts';
+import { createStopTests } from '../../../src/hold/stop-tests.ts';
 import { PROFILES } from '../../../src/systems/index.ts';
 import { redisSentinel } from '../../../src/systems/redis-sentinel/profile.ts';
 import { listens } from '../../agent/connections/rows.ts';
@@ -54,7 +59,7 @@ function askHold(profile: Profile, scans: Scans, status?: ServerStatus) {
   let ports: Scans[number] = null;
   const report = () => scanOnce(listSockets(ports ?? []), { profile });
   const listeners: ((latest: ReturnType<typeof report>) => void)[] = [];
-  const decide = createStopDecider({
+  const dependencies: StopObserverDependencies & StopTestDependencies = {
     profile,
     report,
     onReport: (listener) => listeners.push(listener),
@@ -70,7 +75,8 @@ function askHold(profile: Profile, scans: Scans, status?: ServerStatus) {
     observers: () => new Set(),
     clock: () => nowMs,
     wallClock: () => new Date(nowMs),
-  });
+  };
+  const decide = createStopDecider(createStopObserver(dependencies), createStopTests(dependencies));
   for (ports of scans) {
     for (const listener of listeners) listener(report());
     nowMs += 10_000;
