@@ -108,7 +108,7 @@ const PURE = [
   /^agent\/(?:connections|quorum|report)\//,
   /^hold\/checks\//,
   /^cli\/diagnose\/problems\//,
-  /^cli\/shared\/(?:containers|from-settings|status-access)/,
+  /^cli\/shared\/(?:containers|declared-|from-settings|status-access)/,
 ];
 
 interface Source {

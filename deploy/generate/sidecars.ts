@@ -7,15 +7,14 @@ import {
   buildPreStopHook,
   buildReadinessProbe,
   buildSidecarContainer,
-  type Json,
   PRE_STOP_GRACE_PERIOD_SECONDS,
   SERVICE_ACCOUNT_TOKEN_MASK_VOLUME,
   SIDECAR_HTTP_PORT,
   SIDECAR_POD_LABEL,
   SIDECAR_USER_ID,
-  type SidecarPlan,
   STATEFULSET_READINESS_SETTINGS,
 } from '../../src/cli/inject/sidecar.ts';
+import type { Json, SidecarPlan } from '../../src/cli/inject/sidecar-plan.ts';
 import { CONTAINER_NAME } from '../../src/cli/kubectl/pods.ts';
 import { readPackageVersion } from '../../src/common/util/version.ts';
 

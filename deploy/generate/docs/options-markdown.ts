@@ -1,5 +1,6 @@
 import { COMMAND_HELP } from '../../../src/agent/config/commands.ts';
-import { COMMANDS, SERVE_AND_SCAN_OPTION_GROUPS } from '../../../src/agent/config/options.ts';
+import { COMMANDS } from '../../../src/agent/config/option.ts';
+import { SERVE_AND_SCAN_OPTION_GROUPS } from '../../../src/agent/config/options.ts';
 import { describeOption, formatOptionSyntax } from '../../../src/cli/help/help.ts';
 import { code, renderTable } from './markdown-table.ts';
 

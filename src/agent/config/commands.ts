@@ -1,4 +1,4 @@
-import type { Command } from './options.ts';
+import type { Command } from './option.ts';
 
 /** The documents for which the `schema` command prints a JSON Schema. */
 export const JSON_SCHEMA_NAMES = ['report', 'profile', 'hosts', 'ensemble', 'diagnosis'] as const;

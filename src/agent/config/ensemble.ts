@@ -8,7 +8,8 @@ import type {
   HostName,
   ServiceName,
 } from '../../common/model/settings.ts';
-import { ENSEMBLE_OPTIONS, type Option } from './options.ts';
+import type { Option } from './option.ts';
+import { ENSEMBLE_OPTIONS } from './options.ts';
 import {
   describeOptionSource,
   hasEqualOrHigherPrecedence,

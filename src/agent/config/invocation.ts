@@ -7,18 +7,10 @@ import {
 import type { Profile } from '../../common/model/profile.ts';
 import { getErrorCode } from '../../common/util/pure/errors.ts';
 import { DEFAULT_PROFILE } from '../../systems/index.ts';
+import { EXPLAIN_PROFILE_FILE_OPTION, SHOW_PROFILE_OPTION } from './cli-options.ts';
 import { COMPLETION_SHELLS, JSON_SCHEMA_NAMES, type SchemaName, type Shell } from './commands.ts';
-import {
-  COMMANDS,
-  type Command,
-  ENSEMBLE_OPTIONS,
-  EXPLAIN_PROFILE_FILE_OPTION,
-  INPUT_SOURCE_OPTIONS,
-  type Option,
-  POD_OPTIONS,
-  type ServeOrScanCommandName,
-  SHOW_PROFILE_OPTION,
-} from './options.ts';
+import { COMMANDS, type Command, type Option, type ServeOrScanCommandName } from './option.ts';
+import { ENSEMBLE_OPTIONS, INPUT_SOURCE_OPTIONS, POD_OPTIONS } from './options.ts';
 import { AUTO_DETECT_PROFILE, getBuiltInProfile } from './profile-names.ts';
 import {
   type HostInfo,

@@ -16,6 +16,7 @@ import type { Socket } from '../../common/model/socket.ts';
 import { isLoopback } from '../../common/model/socket.ts';
 import { SRVR_PROTOCOL } from '../../systems/zookeeper/profile.ts';
 import { parsePodIdentity, resolveEnsemble } from './ensemble.ts';
+import { toEnvVarName } from './option.ts';
 import {
   DEFAULT_QUERY_SOURCES,
   ENSEMBLE_OPTIONS,
@@ -25,7 +26,6 @@ import {
   READINESS_OPTIONS,
   SERVE_OPTIONS,
   STATUS_QUERY_OPTIONS,
-  toEnvVarName,
 } from './options.ts';
 import {
   describeOptionSource,

@@ -7,17 +7,10 @@ import {
 } from '../../common/input/usage-error.ts';
 import { isValidValue } from '../../common/input/values.ts';
 import { joinWithAnd } from '../../common/util/pure/lists.ts';
+import { listCommandOptions } from './cli-options.ts';
 import { applyDefaultSources } from './default-sources.ts';
-import {
-  COMMANDS,
-  type Command,
-  ENV_VAR_PREFIX,
-  listCommandOptions,
-  type Option,
-  REMOVED_OPTIONS,
-  SERVE_AND_SCAN_OPTIONS,
-  toEnvVarName,
-} from './options.ts';
+import { COMMANDS, type Command, ENV_VAR_PREFIX, type Option, toEnvVarName } from './option.ts';
+import { REMOVED_OPTIONS, SERVE_AND_SCAN_OPTIONS } from './options.ts';
 
 /** The sources of settings, highest precedence first. */
 const SOURCES = ['flag', 'environment', 'file'] as const;

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { DIAGNOSE_OPTIONS as OPTIONS } from '../../agent/config/options.ts';
+import { DIAGNOSE_OPTIONS as OPTIONS } from '../../agent/config/cli-options.ts';
 import { parseCommandLine, parseOptions } from '../../agent/config/sources.ts';
 import { quote, UsageError } from '../../common/input/usage-error.ts';
 import { buildKubectlFlags, parseTarget, readDetectionOverrides } from './cluster-arguments.ts';

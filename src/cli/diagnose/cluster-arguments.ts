@@ -1,6 +1,6 @@
 /** Parses the arguments that `diagnose` and `rollout` have in common. */
 
-import type { CLUSTER_INSPECTION_OPTIONS } from '../../agent/config/options.ts';
+import type { CLUSTER_INSPECTION_OPTIONS } from '../../agent/config/cli-options.ts';
 import { readProfileFile } from '../../agent/config/profile-file.ts';
 import { AUTO_DETECT_PROFILE } from '../../agent/config/profile-names.ts';
 import type { OptionValues } from '../../agent/config/sources.ts';

@@ -1,3 +1,4 @@
+import { GENERAL_OPTIONS, listCommandOptions } from '../../agent/config/cli-options.ts';
 import {
   COMMAND_HELP,
   COMPLETION_SHELLS,
@@ -8,12 +9,10 @@ import {
 import {
   COMMANDS,
   type Command,
-  GENERAL_OPTIONS,
-  listCommandOptions,
   type Option,
   type OptionGroups,
-  SERVE_AND_SCAN_OPTION_GROUPS,
-} from '../../agent/config/options.ts';
+} from '../../agent/config/option.ts';
+import { SERVE_AND_SCAN_OPTION_GROUPS } from '../../agent/config/options.ts';
 import { AUTO_DETECT_PROFILE } from '../../agent/config/profile-names.ts';
 import {
   formatTwoColumns,

@@ -6,7 +6,7 @@ import type { FitRules } from './fit.ts';
 import { formatObjectName, type NamedObject } from './manifest.ts';
 import { POD_TRAITS } from './pod-traits.ts';
 import { formatPodPatches } from './policy-patches.ts';
-import type { FieldChange } from './sidecar.ts';
+import type { FieldChange } from './sidecar-plan.ts';
 
 export interface MatchCondition {
   readonly name: string;

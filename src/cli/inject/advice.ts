@@ -6,7 +6,7 @@ import type { ContainerObject } from '../kubectl/objects.ts';
 import { summarizeContainer } from '../kubectl/pods.ts';
 import { hasParallelPodManagement } from '../kubectl/stateful-set.ts';
 import { isContainerRunningDataServer } from '../shared/containers.ts';
-import { readDeclaredVoters, readDeclaredWeights } from '../shared/from-settings.ts';
+import { readDeclaredVoters, readDeclaredWeights } from '../shared/declared-voters.ts';
 import { hasMajority, warnAboutDisruptionBudgets, warnAboutTooFewVoters } from './availability.ts';
 import { findDataContainerInTemplate, warnAboutEphemeralData } from './data-volumes.ts';
 import {
@@ -34,9 +34,9 @@ import {
   getHealthCheckPort,
   SERVER_CREDENTIALS_SECRET_KEY,
   SIDECAR_HTTP_PORT,
-  type SidecarPlan,
   WEB_CONFIG_SECRET_KEYS,
 } from './sidecar.ts';
+import type { SidecarPlan } from './sidecar-plan.ts';
 import { adviseOnFileMounts } from './sidecar-settings.ts';
 import { listUpdateStrategyInstructions } from './update-strategy.ts';
 

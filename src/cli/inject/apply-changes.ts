@@ -9,7 +9,8 @@ import {
   parseEditedDocument,
 } from './documents.ts';
 import { formatListEntry, formatMapEntry, formatValueAsYamlFragment } from './format.ts';
-import { type FieldChange, type FieldPath, type Json, SIDECAR_FIELD_PATHS } from './sidecar.ts';
+import { SIDECAR_FIELD_PATHS } from './sidecar.ts';
+import type { FieldChange, FieldPath, Json } from './sidecar-plan.ts';
 import { formatFieldName, INJECTED_ANNOTATION_PATH, type UndoRecord } from './undo-record.ts';
 import { expandYamlAliasesOnPath } from './yaml/aliases.ts';
 import { applyYamlEditSteps, type YamlEditStep } from './yaml/editor.ts';

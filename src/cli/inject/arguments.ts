@@ -1,4 +1,5 @@
-import { INJECT_OPTIONS as OPTIONS, toEnvVarName } from '../../agent/config/options.ts';
+import { INJECT_OPTIONS as OPTIONS } from '../../agent/config/cli-options.ts';
+import { toEnvVarName } from '../../agent/config/option.ts';
 import { AUTO_DETECT_PROFILE } from '../../agent/config/profile-names.ts';
 import {
   adviseOnExtraArgument,

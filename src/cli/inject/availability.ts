@@ -13,7 +13,7 @@ import { findNonVotingRoleSetting } from './declared-config.ts';
 import type { Manifests } from './grouped-manifests.ts';
 import { getInjectedPodLabels, isSameNamespace, type StatefulSet } from './manifest.ts';
 import type { Advice } from './messages.ts';
-import type { EnvOverrides } from './sidecar.ts';
+import type { EnvOverrides } from './sidecar-plan.ts';
 
 /** The system that a StatefulSet runs, and the sidecar variables that name its members. */
 export interface Ensemble {

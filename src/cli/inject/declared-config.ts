@@ -15,12 +15,12 @@ import {
   isContainerRunningProgram,
   isContainerRunningSystem,
 } from '../shared/containers.ts';
+import { readDeclaredPorts } from '../shared/declared-ports.ts';
+import { readDeclaredVoters } from '../shared/declared-voters.ts';
 import {
   explainMissingQuorum,
   findNonVoterSetting,
   type MissingQuorum,
-  readDeclaredPorts,
-  readDeclaredVoters,
   type ServerConfigSetting,
 } from '../shared/from-settings.ts';
 import { type Manifests, memoizeByName } from './grouped-manifests.ts';
@@ -32,7 +32,7 @@ import {
 } from './manifest.ts';
 import { findEnsembleOwner, findNonVoterLabel, haveSameOwner } from './owners.ts';
 import { listPods, type Member, type Pod, resolvePods } from './resolve-pods.ts';
-import type { EnvOverrides } from './sidecar.ts';
+import type { EnvOverrides } from './sidecar-plan.ts';
 
 /**
  * The ports and voting members of the monitored server, as configured in its StatefulSet and

@@ -18,7 +18,8 @@ import {
   SIDECAR_LIMITS,
   SIDECAR_RESOURCES,
 } from './resources.ts';
-import { buildSecurityContext, type FittedFields, type SidecarPlan } from './sidecar.ts';
+import { buildSecurityContext } from './sidecar.ts';
+import type { FittedFields, SidecarPlan } from './sidecar-plan.ts';
 
 export type FitRules = {
   readonly [Field in keyof FittedFields]: PodDependent<FittedFields[Field]>;

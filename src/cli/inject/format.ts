@@ -1,9 +1,6 @@
 import { Document, visit } from 'yaml';
-import {
-  EMPTY_TOKEN_MOUNT_COMMENT,
-  type Json,
-  SERVICE_ACCOUNT_TOKEN_MASK_VOLUME_NAME,
-} from './sidecar.ts';
+import { EMPTY_TOKEN_MOUNT_COMMENT, SERVICE_ACCOUNT_TOKEN_MASK_VOLUME_NAME } from './sidecar.ts';
+import type { Json } from './sidecar-plan.ts';
 import type { YamlFragment } from './yaml/text-edits.ts';
 
 /**

@@ -12,7 +12,7 @@ import {
 import { listServerSettings } from './declared-config.ts';
 import type { Manifests } from './grouped-manifests.ts';
 import { formatObjectName, type StatefulSet } from './manifest.ts';
-import type { SidecarPlan } from './sidecar.ts';
+import type { SidecarPlan } from './sidecar-plan.ts';
 import { findScriptWaitingForPeers } from './start-scripts.ts';
 
 /** Throws a UsageError that names every obstacle. `set` has the update strategy that the gated pods will have. */

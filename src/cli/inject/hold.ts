@@ -5,7 +5,7 @@ import type { ContainerObject } from '../kubectl/objects.ts';
 import { listDeclaredPorts } from '../kubectl/pods.ts';
 import { findServerInTemplate, listAppContainers, type StatefulSet } from './manifest.ts';
 import { PROXY } from './mesh.ts';
-import type { SidecarPlan } from './sidecar.ts';
+import type { SidecarPlan } from './sidecar-plan.ts';
 
 /**
  * Lists the containers whose stop `--hold` must delay: the voter, and any data server beside it. The

@@ -5,7 +5,8 @@ import { UsageError } from '../../common/input/usage-error.ts';
 import { CLI_RULES } from '../../systems/cli.ts';
 import { describeAccess, describeLogin } from '../kubectl/pod-login.ts';
 import { type Advice, createNote } from './messages.ts';
-import { getMountedLogin, type SidecarPlan } from './sidecar.ts';
+import { getMountedLogin } from './sidecar.ts';
+import type { SidecarPlan } from './sidecar-plan.ts';
 
 export type LoginOptions = Pick<SidecarPlan, 'podLogin' | 'loginKeys'>;
 

@@ -3,7 +3,7 @@
 import { isWithin } from '../kubectl/paths.ts';
 import type { StatefulSet } from './manifest.ts';
 import { type Advice, createNote } from './messages.ts';
-import type { SidecarPlan } from './sidecar.ts';
+import type { SidecarPlan } from './sidecar-plan.ts';
 
 /** The kubelet fills these kinds of volumes before it starts any container. */
 const PROVIDED_VOLUME_KINDS = ['configMap', 'secret', 'projected', 'downwardAPI', 'image'];

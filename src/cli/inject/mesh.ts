@@ -20,7 +20,8 @@ import {
   type PeerPortPlan,
   planPeerPort,
 } from './peer-port.ts';
-import { SIDECAR_HTTP_PORT, type SidecarPlan } from './sidecar.ts';
+import { SIDECAR_HTTP_PORT } from './sidecar.ts';
+import type { SidecarPlan } from './sidecar-plan.ts';
 
 export const PROXY = 'istio-proxy';
 

@@ -8,7 +8,8 @@ import { CONTAINER_NAME } from '../kubectl/pods.ts';
 import { listSidecarPrerequisiteWarnings } from './advice.ts';
 import { type Advice, createNote } from './messages.ts';
 import { buildRule, buildScrapeRule, formatCreationCommand } from './separate-policy.ts';
-import { SIDECAR_HTTP_PORT, SIDECAR_USER_ID, type SidecarPlan } from './sidecar.ts';
+import { SIDECAR_HTTP_PORT, SIDECAR_USER_ID } from './sidecar.ts';
+import type { SidecarPlan } from './sidecar-plan.ts';
 
 export function adviseOnOperatorPolicy(
   resource: CustomResource,

@@ -1,5 +1,5 @@
 import type { StatusQueryTarget } from '../../common/model/settings.ts';
-import type { EnvOverrides, SidecarOptions } from './sidecar.ts';
+import type { EnvOverrides, SidecarOptions } from './sidecar-plan.ts';
 
 /** The parsed command line of `inject`. */
 export interface InjectSettings {

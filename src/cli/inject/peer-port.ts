@@ -9,7 +9,8 @@
 import type { ServiceObject } from '../kubectl/objects.ts';
 import { findHeadlessService, formatObjectName, type StatefulSet } from './manifest.ts';
 import { type Advice, createNote } from './messages.ts';
-import { type FieldChange, type FieldPath, SIDECAR_HTTP_PORT } from './sidecar.ts';
+import { SIDECAR_HTTP_PORT } from './sidecar.ts';
+import type { FieldChange, FieldPath } from './sidecar-plan.ts';
 import { isFieldRecorded, readUndoRecord } from './undo-record.ts';
 
 export const EXCLUDED_PORTS_ANNOTATION = 'traffic.sidecar.istio.io/excludeInboundPorts';

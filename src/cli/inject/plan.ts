@@ -42,19 +42,21 @@ import {
   buildReadinessProbe,
   buildSidecarContainer,
   buildVolumes,
-  type EnvOverrides,
-  type FieldChange,
   getHealthCheckPort,
-  type MembershipConfig,
   POD_SPEC_PATH,
-  PORT_AND_MEMBER_ENV_NAMES,
   PRE_STOP_GRACE_PERIOD_SECONDS,
   SIDECAR_POD_LABEL,
   SIDECAR_POD_LABEL_PATH,
   SIDECAR_USER_ID,
-  type SidecarPlan,
   STATEFULSET_READINESS_SETTINGS,
 } from './sidecar.ts';
+import {
+  type EnvOverrides,
+  type FieldChange,
+  type MembershipConfig,
+  PORT_AND_MEMBER_ENV_NAMES,
+  type SidecarPlan,
+} from './sidecar-plan.ts';
 import { assertSidecarCanStart, listFileMounts } from './sidecar-settings.ts';
 import { isFieldRecorded, readUndoRecord } from './undo-record.ts';
 

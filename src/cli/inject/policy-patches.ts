@@ -2,7 +2,8 @@
 import type { FitRules } from './fit.ts';
 import { EXCLUDED_PORTS_ANNOTATION } from './peer-port.ts';
 import type { PodDependent } from './pod-traits.ts';
-import { type FieldChange, type Json, SIDECAR_HTTP_PORT } from './sidecar.ts';
+import { SIDECAR_HTTP_PORT } from './sidecar.ts';
+import type { FieldChange, Json } from './sidecar-plan.ts';
 
 export function isPodTemplateChange({ path }: FieldChange): boolean {
   return path[0] === 'spec' && path[1] === 'template';

@@ -18,13 +18,12 @@ import { resolveSidecarSettings } from './plan.ts';
 import {
   buildSidecarContainer,
   buildVolumes,
-  type EnvOverrides,
   POD_SPEC_PATH,
   SIDECAR_POD_LABEL,
   SIDECAR_POD_LABEL_PATH,
   SIDECAR_USER_ID,
-  type SidecarPlan,
 } from './sidecar.ts';
+import type { EnvOverrides, SidecarPlan } from './sidecar-plan.ts';
 
 const resourceSchema = z.looseObject({
   // Requiring a dot selects custom resources, because their API group is a domain name. It excludes

@@ -3,7 +3,7 @@
  * protection of the existing sidecar because an option was forgotten.
  */
 import * as z from 'zod';
-import { toEnvVarName } from '../../agent/config/options.ts';
+import { toEnvVarName } from '../../agent/config/option.ts';
 import { UsageError } from '../../common/input/usage-error.ts';
 import { formatLoginKeys, LOGIN_PARTS, type LoginKey } from '../../common/model/login-key.ts';
 import { formatNameList } from '../../common/util/pure/lists.ts';
@@ -22,9 +22,9 @@ import {
   LOGIN_VOLUME_NAME,
   POD_SPEC_PATH,
   SERVER_VOLUME_NAME,
-  type SidecarPlan,
   WEB_VOLUME_NAME,
 } from './sidecar.ts';
+import type { SidecarPlan } from './sidecar-plan.ts';
 import { isFieldRecorded, readUndoRecord } from './undo-record.ts';
 
 interface Protection {

@@ -14,7 +14,7 @@ import { formatObjectName, listQuorumProbeContainers, type StatefulSet } from '.
 import { type Advice, createNote, listMessagesAbout } from './messages.ts';
 import { detectSystemOfSet, findInjectedSidecar } from './plan.ts';
 import type { EditedDocument } from './restarts.ts';
-import { warnAboutServiceOnRemoval } from './services.ts';
+import { warnAboutServiceOnRemoval } from './service-restoration.ts';
 import { revertSidecarInjection } from './undo-changes.ts';
 import { readUndoRecord } from './undo-record.ts';
 import { listChangesForOnDeleteStrategy } from './update-strategy.ts';

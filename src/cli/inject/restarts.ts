@@ -6,7 +6,7 @@ import { formatNameList } from '../../common/util/pure/lists.ts';
 import { formatNamespaceFlag, quoteShellArgument } from '../../common/util/pure/shell.ts';
 import { formatFailoverFlag } from '../kubectl/failover-flag.ts';
 import { requiresManualPodReplacement, usesOnDeleteStrategy } from '../kubectl/stateful-set.ts';
-import { readDeclaredVoters } from '../shared/from-settings.ts';
+import { readDeclaredVoters } from '../shared/declared-voters.ts';
 import type { Ensemble } from './availability.ts';
 import { describeEphemeralData } from './data-volumes.ts';
 import { listServerSettings, listVotingPods } from './declared-config.ts';

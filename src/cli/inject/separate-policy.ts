@@ -12,7 +12,8 @@ import {
   type NetworkPolicy,
   RULE_FIELDS,
 } from '../kubectl/network-policies.ts';
-import { type Json, SIDECAR_HTTP_PORT } from './sidecar.ts';
+import { SIDECAR_HTTP_PORT } from './sidecar.ts';
+import type { Json } from './sidecar-plan.ts';
 
 const TYPE = { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy' };
 

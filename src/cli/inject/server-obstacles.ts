@@ -9,7 +9,7 @@ import { formatObjectName, isServiceOfSet, type StatefulSet } from './manifest.t
 import { readMeshMode } from './mesh.ts';
 import type { Advice } from './messages.ts';
 import { listPeerTargetPorts } from './services.ts';
-import type { SidecarPlan } from './sidecar.ts';
+import type { SidecarPlan } from './sidecar-plan.ts';
 import { listStartScripts } from './start-scripts.ts';
 
 /** See https://istio.io/latest/docs/ops/configuration/traffic-management/protocol-selection/. */

@@ -6,18 +6,17 @@
  */
 import { UsageError } from '../../common/input/usage-error.ts';
 import { formatNameList } from '../../common/util/pure/lists.ts';
-import { formatNamespaceFlag, quoteShellArgument } from '../../common/util/pure/shell.ts';
 import { PROFILES } from '../../systems/index.ts';
 import type { ServiceObject } from '../kubectl/objects.ts';
 import { listDeclaredPorts } from '../kubectl/pods.ts';
-import { readDeclaredPorts, readDeclaredVoters } from '../shared/from-settings.ts';
+import { readDeclaredPorts } from '../shared/declared-ports.ts';
+import { readDeclaredVoters } from '../shared/declared-voters.ts';
 import { listServerSettings } from './declared-config.ts';
 import type { Manifests } from './grouped-manifests.ts';
 import {
   findHeadlessService,
   findServerInTemplate,
   formatObjectName,
-  isGated,
   isSameNamespace,
   isServiceOfSet,
   type StatefulSet,
@@ -33,10 +32,10 @@ import { readUndoRecord } from './undo-record.ts';
  */
 const LEGACY_ANNOTATION = 'service.alpha.kubernetes.io/tolerate-unready-endpoints';
 
-const SETTING = 'publishNotReadyAddresses: true';
+export const SETTING = 'publishNotReadyAddresses: true';
 
 /** The Services that one step of `inject` edits, and the messages about that step. */
-interface ServicePlan {
+export interface ServicePlan {
   readonly services: ReadonlySet<ServiceObject>;
   readonly messages: readonly Message[];
 }
@@ -45,7 +44,7 @@ function isHeadless({ spec }: ServiceObject): boolean {
   return spec.clusterIP === 'None';
 }
 
-function publishesUnreadyPods({ spec }: ServiceObject): boolean {
+export function publishesUnreadyPods({ spec }: ServiceObject): boolean {
   return spec.publishNotReadyAddresses === true;
 }
 
@@ -54,7 +53,7 @@ function hasLegacyAnnotation({ metadata }: ServiceObject): boolean {
 }
 
 /** Lists the Services of `targets` that an earlier `inject --gate` has changed. */
-function listChangedServices(
+export function listChangedServices(
   targets: readonly StatefulSet[],
   manifests: Manifests,
 ): ServiceObject[] {
@@ -62,81 +61,6 @@ function listChangedServices(
     (service) =>
       readUndoRecord(service) !== null && targets.some((set) => isServiceOfSet(service, set)),
   );
-}
-
-/**
- * Chooses the Services whose change by an earlier `inject --gate` is undone by `--remove`. With
- * `includesUnused`, a Service is also restored if none of its StatefulSets is in the input. Kubernetes
- * applies a Service at once, so it keeps the setting for as long as gated pods may run.
- */
-export function planServiceRestoration(
-  targets: readonly StatefulSet[],
-  includesUnused: boolean,
-  manifests: Manifests,
-): ServicePlan {
-  const services = new Set<ServiceObject>();
-  const changed = listChangedServices(targets, manifests);
-  const messages = manifests.services.flatMap((service) => {
-    if (readUndoRecord(service) === null) return [];
-    const users = manifests.sets.filter((set) => isServiceOfSet(service, set));
-    const stillGated = users.filter((set) => isGated(set) && !targets.includes(set));
-    if (!changed.includes(service) && !(includesUnused && stillGated.length === 0)) return [];
-    const title = formatObjectName(service);
-    if (stillGated.length > 0) {
-      const names = formatNameList(stillGated.map(formatObjectName));
-      return listMessagesAbout(title, [
-        createNote(`the Service keeps ${SETTING}, because the gate of ${names} still needs it`),
-      ]);
-    }
-    if (publishesUnreadyPods(service) && users.some(mayRunGatedPods))
-      return adviseOnLaterRestoration(service);
-    services.add(service);
-    return listMessagesAbout(title, [
-      createNote(
-        publishesUnreadyPods(service)
-          ? `inject removed ${SETTING}, which inject --gate had added`
-          : 'publishNotReadyAddresses was edited after inject --gate, so it stays as it is',
-      ),
-    ]);
-  });
-  return { services, messages };
-}
-
-/** The status of a live StatefulSet shows whether pods of an earlier template remain. */
-function mayRunGatedPods(set: StatefulSet): boolean {
-  const { status } = set;
-  const hasOutdatedPods = (status?.['updatedReplicas'] ?? 0) !== (status?.['replicas'] ?? 0);
-  return hasOutdatedPods || (isGated(set) && set.spec.replicas !== 0);
-}
-
-/** An addition restores a Service only in order to change it again, which needs the gate. */
-export function planServiceReset(
-  targets: readonly StatefulSet[],
-  gate: boolean,
-  manifests: Manifests,
-): ServicePlan {
-  const changed = listChangedServices(targets, manifests);
-  if (gate) return { services: new Set(changed), messages: [] };
-  return {
-    services: new Set(),
-    messages: changed.filter(publishesUnreadyPods).flatMap(adviseOnLaterRestoration),
-  };
-}
-
-function adviseOnLaterRestoration(service: ServiceObject): Message[] {
-  const { name, namespace } = service.metadata;
-  return listMessagesAbout(formatObjectName(service), [
-    {
-      level: 'note',
-      text: `the Service keeps ${SETTING}, because running gated pods need that setting. When no gated pod is left, restore the Service with`,
-      command: formatRestorationCommand(name, namespace),
-      isNextStep: true,
-    },
-  ]);
-}
-
-function formatRestorationCommand(name: string, namespace: string | null | undefined): string {
-  return `kubectl get ${quoteShellArgument(`service/${name}`)}${formatNamespaceFlag(namespace)} -o yaml | quorum-probe inject --remove | kubectl replace -f -`;
 }
 
 /**
@@ -215,7 +139,10 @@ function findUseOfMissingService(
  * Explains why `inject` must not make a Service publish unready pods, and what the user can do.
  * Returns `null` if the Service merely omits the setting.
  */
-function findPublicationObstacle(service: ServiceObject, manifests: Manifests): string | null {
+export function findPublicationObstacle(
+  service: ServiceObject,
+  manifests: Manifests,
+): string | null {
   const owner = service.metadata.ownerReferences?.find(({ controller }) => controller);
   if (owner !== undefined) {
     return `${owner.kind} ${owner.name} owns that Service, and its operator would probably revert the change. Omit --gate, or make the operator set ${SETTING}`;
@@ -350,30 +277,4 @@ export function adviseOnHeadlessService(
       findPublicationObstacle(service, manifests) === null &&
       `${title} should have ${SETTING}. ${consequence}`,
   ];
-}
-
-/** Explains what `--remove` means for a governing Service whose undo record is not in the input. */
-export function warnAboutServiceOnRemoval(
-  set: StatefulSet,
-  isOriginalManifest: boolean,
-  manifests: Manifests,
-): Advice {
-  const { serviceName } = set.spec;
-  if (!serviceName) return null;
-  const service = findHeadlessService(set, manifests.services);
-  if (service !== undefined) {
-    return (
-      isOriginalManifest &&
-      !publishesUnreadyPods(service) &&
-      findPublicationObstacle(service, manifests) === null &&
-      `if you installed the sidecar with --gate, applying this manifest also removes ${SETTING} from ${formatObjectName(service)}. Running gated pods need that setting, so apply the StatefulSet first, and apply the Service after all pods have been replaced`
-    );
-  }
-  return (
-    isGated(set) && {
-      level: 'note',
-      text: `Service ${serviceName} is not in the input, so it keeps ${SETTING} if inject --gate added that. When no gated pod is left, restore it and any discovery Service with`,
-      command: formatRestorationCommand(serviceName, set.metadata.namespace),
-    }
-  );
 }

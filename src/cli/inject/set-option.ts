@@ -1,9 +1,6 @@
-import {
-  ENV_VAR_PREFIX,
-  INJECT_OPTIONS,
-  listCommandOptions,
-  STATUS_QUERY_OPTIONS,
-} from '../../agent/config/options.ts';
+import { INJECT_OPTIONS, listCommandOptions } from '../../agent/config/cli-options.ts';
+import { ENV_VAR_PREFIX } from '../../agent/config/option.ts';
+import { STATUS_QUERY_OPTIONS } from '../../agent/config/options.ts';
 import { listRepeatedValues, type RawSettings } from '../../agent/config/sources.ts';
 import { formatTypoSuggestion, quote, UsageError } from '../../common/input/usage-error.ts';
 

@@ -1,7 +1,7 @@
 /** Checks that the sidecar can start with its settings, and mounts the files that `--set` names. */
 
 import { posix } from 'node:path';
-import { listCommandOptions } from '../../agent/config/options.ts';
+import { listCommandOptions } from '../../agent/config/cli-options.ts';
 import { getBuiltInProfile } from '../../agent/config/profile-names.ts';
 import { resolveServeCommandSettings } from '../../agent/config/settings.ts';
 import { type RawSetting, readEnvironment } from '../../agent/config/sources.ts';
@@ -9,13 +9,8 @@ import { quote, UsageError } from '../../common/input/usage-error.ts';
 import type { ContainerObject } from '../kubectl/objects.ts';
 import { isWithin } from '../kubectl/paths.ts';
 import type { Advice } from './messages.ts';
-import {
-  buildVariables,
-  type FileMount,
-  listSecretMounts,
-  SIDECAR_HTTP_PORT,
-  type SidecarPlan,
-} from './sidecar.ts';
+import { buildVariables, listSecretMounts, SIDECAR_HTTP_PORT } from './sidecar.ts';
+import type { FileMount, SidecarPlan } from './sidecar-plan.ts';
 
 /** Stands in for the pod, whose namespace and address are not known until it runs. */
 function createExampleHost(hostname: string) {

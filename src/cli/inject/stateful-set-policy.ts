@@ -25,7 +25,7 @@ import { listSidecarFieldChanges, planInjection } from './plan.ts';
 import { isPodTemplateChange } from './policy-patches.ts';
 import { adviseOnPolicyRestarts, type EditedSet } from './restarts.ts';
 import { planServicePublication } from './services.ts';
-import type { FieldChange } from './sidecar.ts';
+import type { FieldChange } from './sidecar-plan.ts';
 import { type Addition, describeSidecar, listDroppedSettings } from './transform.ts';
 import { hasKnownUpdateStrategy, listChangesForGatedRollingUpdate } from './update-strategy.ts';
 

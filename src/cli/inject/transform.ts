@@ -20,7 +20,7 @@ import {
 } from './plan.ts';
 import { assertKeepsProtections } from './protections.ts';
 import type { EditedDocument } from './restarts.ts';
-import type { SidecarPlan } from './sidecar.ts';
+import type { SidecarPlan } from './sidecar-plan.ts';
 import { revertSidecarInjection } from './undo-changes.ts';
 import {
   listChangesForGatedRollingUpdate,

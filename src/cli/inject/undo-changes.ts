@@ -11,12 +11,8 @@ import {
 import { formatMapEntry } from './format.ts';
 import { listAppContainers } from './manifest.ts';
 import { EXCLUDED_PORTS_PATH, listPortsExcludedByUser, listsSamePorts } from './peer-port.ts';
-import {
-  type FieldPath,
-  POD_SPEC_PATH,
-  PUBLISH_NOT_READY_PATH,
-  SIDECAR_FIELD_PATHS,
-} from './sidecar.ts';
+import { POD_SPEC_PATH, PUBLISH_NOT_READY_PATH, SIDECAR_FIELD_PATHS } from './sidecar.ts';
+import type { FieldPath } from './sidecar-plan.ts';
 import {
   formatFieldName,
   INJECTED_ANNOTATION_PATH,

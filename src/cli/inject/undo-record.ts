@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { UsageError } from '../../common/input/usage-error.ts';
 import { tryParseJson } from '../../common/util/pure/json-fields.ts';
 import { formatObjectName, type NamedObject } from './manifest.ts';
-import type { FieldPath } from './sidecar.ts';
+import type { FieldPath } from './sidecar-plan.ts';
 import type { YamlPath } from './yaml/source.ts';
 
 /**

@@ -15,7 +15,7 @@ import type { LoginOptions } from './login.ts';
 import { formatObjectName, type StatefulSet } from './manifest.ts';
 import { type Advice, createNote } from './messages.ts';
 import type { AddSidecarOptions } from './options.ts';
-import type { FieldChange } from './sidecar.ts';
+import type { FieldChange } from './sidecar-plan.ts';
 
 const STRATEGY_PATH = ['spec', 'updateStrategy'];
 

@@ -1,5 +1,5 @@
 import type { ContainerSummary } from '../shared/containers.ts';
-import type { DeclaredPort } from '../shared/from-settings.ts';
+import type { DeclaredPort } from '../shared/declared-ports.ts';
 import type { ContainerObject, PodObject } from './objects.ts';
 
 /** Returns the regular containers and the native sidecars of a pod. */

@@ -1,4 +1,4 @@
-import { ROLLOUT_OPTIONS } from '../../agent/config/options.ts';
+import { ROLLOUT_OPTIONS } from '../../agent/config/cli-options.ts';
 import {
   adviseOnExtraArgument,
   parseCommandLine,

@@ -15,7 +15,7 @@ import type { PodObject } from '../kubectl/objects.ts';
 import { listConfigMapNames, summarizeContainer } from '../kubectl/pods.ts';
 import { readServerSettings } from '../kubectl/server-settings.ts';
 import { isPodOutdated } from '../kubectl/stateful-set.ts';
-import { readDeclaredVoters } from '../shared/from-settings.ts';
+import { readDeclaredVoters } from '../shared/declared-voters.ts';
 
 export interface RejoinRisk {
   readonly cause: DiagnosedProblem;

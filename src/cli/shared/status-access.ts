@@ -1,7 +1,8 @@
 import { CLI_RULES } from '../../systems/cli.ts';
 import type { AccessRequirement, SettingPattern } from '../../systems/shared/logins.ts';
 import type { ContainerSummary } from './containers.ts';
-import { listPeerListeners, type ServerConfigSetting } from './from-settings.ts';
+import { listPeerListeners } from './declared-ports.ts';
+import type { ServerConfigSetting } from './from-settings.ts';
 
 /**
  * Lists what the probe needs to read the status of a server with these settings, and the evidence

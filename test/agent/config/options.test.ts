@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { SERVE_AND_SCAN_OPTIONS, toEnvVarName } from '../../../src/agent/config/options.ts';
+import { toEnvVarName } from '../../../src/agent/config/option.ts';
+import { SERVE_AND_SCAN_OPTIONS } from '../../../src/agent/config/options.ts';
 
 test('option names are unique and lower case, and map to environment variables', () => {
   const names = SERVE_AND_SCAN_OPTIONS.map(({ name }) => name);

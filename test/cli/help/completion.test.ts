@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
-import { COMMANDS } from '../../../src/agent/config/options.ts';
+import { COMMANDS } from '../../../src/agent/config/option.ts';
 import { generateCompletionScript } from '../../../src/cli/help/help.ts';
 
 /**

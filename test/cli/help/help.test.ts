@@ -1,11 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { listCommandOptions } from '../../../src/agent/config/cli-options.ts';
 import { COMMAND_HELP } from '../../../src/agent/config/commands.ts';
-import {
-  COMMANDS,
-  listCommandOptions,
-  SERVE_AND_SCAN_OPTIONS,
-} from '../../../src/agent/config/options.ts';
+import { COMMANDS } from '../../../src/agent/config/option.ts';
+import { SERVE_AND_SCAN_OPTIONS } from '../../../src/agent/config/options.ts';
 import { formatHelp } from '../../../src/cli/help/help.ts';
 import { PROFILES } from '../../../src/systems/index.ts';
 import { invoke } from '../../agent/config/invocation.ts';

@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readServerSettings } from '../../../src/cli/kubectl/server-settings.ts';
-import { readDeclaredVoters, readDeclaredWeights } from '../../../src/cli/shared/from-settings.ts';
+import {
+  readDeclaredVoters,
+  readDeclaredWeights,
+} from '../../../src/cli/shared/declared-voters.ts';
 import { runInject } from './fixtures.ts';
 
 function inject(image: string, args: readonly string[], ...options: string[]): string {

@@ -26,7 +26,7 @@ import {
   isContainerRunningDataServer,
   isContainerRunningSystem,
 } from '../../shared/containers.ts';
-import { readDeclaredPorts } from '../../shared/from-settings.ts';
+import { readDeclaredPorts } from '../../shared/declared-ports.ts';
 import type { DetectionOverrides } from '../request.ts';
 import type { DetectedProfile, PodProcSnapshot } from './collection.ts';
 import { type ConfiguredPodSpec, type EnsembleKubernetesObjects, listPodSpecs } from './locate.ts';

@@ -17,11 +17,8 @@ import {
   isContainerRunningDataServer,
   isContainerRunningSystem,
 } from '../../shared/containers.ts';
-import {
-  declaresQuorumTls,
-  readDeclaredVoters,
-  readDeclaredWeights,
-} from '../../shared/from-settings.ts';
+import { readDeclaredVoters, readDeclaredWeights } from '../../shared/declared-voters.ts';
+import { declaresQuorumTls } from '../../shared/from-settings.ts';
 import { findAdmittedSidecar, measureSidecarRequests } from './admitted-sidecar.ts';
 import type {
   CollectedPod,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { toMemberReport } from '../../../../src/agent/quorum/ensemble/view.ts';
-import { readDeclaredPorts } from '../../../../src/cli/shared/from-settings.ts';
+import { readDeclaredPorts } from '../../../../src/cli/shared/declared-ports.ts';
 import { formatPorts, overridePorts } from '../../../../src/common/model/profile.ts';
 import type { Report } from '../../../../src/common/model/report.ts';
 import {
