@@ -6,7 +6,7 @@ import { MEMORY_MS } from './checks/stop-facts.ts';
 
 export interface TrackerDependencies {
   readonly onReport: (listener: (report: Report) => void) => unknown;
-  readonly asked: () => QueryResults;
+  readonly getQueryResults: () => QueryResults;
   /** A monotonic clock in milliseconds. */
   readonly clock: () => number;
 }
@@ -27,7 +27,7 @@ const NEVER_OUT: Recovery = { stableAtMs: 0, awaitsServer: false };
 export function trackRejoinedVoters({
   onReport,
   clock,
-  asked,
+  getQueryResults,
 }: TrackerDependencies): () => string[] {
   let recoveries = new Map<string, Recovery>();
 
@@ -36,11 +36,11 @@ export function trackRejoinedVoters({
     // Behind an MTU black hole, a voter rejoins and fails again. The leader keeps counting it
     // for several seconds, and its sidecar's report of the failure is too large to arrive.
     const isRecoveryUnconfirmed =
-      stableAtMs > clock() && hasStoppedReporting(asked(), name, clock());
+      stableAtMs > clock() && hasStoppedReporting(getQueryResults(), name, clock());
     if (state === 'out' || state === 'syncing' || isRecoveryUnconfirmed)
       return { stableAtMs: Number.POSITIVE_INFINITY, awaitsServer: true };
     // Connections do not show when a sync ends, so the server's first confirmation restarts the timer.
-    if (awaitsServer && isConfirmedByServer(asked(), name))
+    if (awaitsServer && isConfirmedByServer(getQueryResults(), name))
       return { stableAtMs: clock() + SETTLE_MS, awaitsServer: false };
     return { stableAtMs: Math.min(stableAtMs, clock() + SETTLE_MS), awaitsServer };
   }
@@ -59,13 +59,13 @@ export function trackRejoinedVoters({
 export function trackVotersMissedByPeers({
   onReport,
   clock,
-  asked,
+  getQueryResults,
 }: TrackerDependencies): () => string[] {
   let missedAtMs = new Map<string, number>();
   const listRecent = () => [...missedAtMs].filter(([, atMs]) => clock() - atMs <= SETTLE_MS);
   onReport(() => {
     // A connection does not show whether the voter is still syncing.
-    const missed = listPeerReports(asked()).flatMap(
+    const missed = listPeerReports(getQueryResults()).flatMap(
       ({ voters = [], availableVoters, unconfirmedVoters }) =>
         voters.filter(
           (name) => !availableVoters?.includes(name) || unconfirmedVoters?.includes(name),

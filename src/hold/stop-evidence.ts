@@ -41,25 +41,27 @@ interface OwnObservations extends ComparisonHistory, Pick<StopEvidence, 'dns'> {
 
 export function collectStopEvidence(
   state: CurrentState,
-  asked: QueryResults,
+  queryResults: QueryResults,
   observations: OwnObservations,
 ): StopEvidence {
   const { rejoined, missedByPeers, openElectionPorts, clientData } = observations;
   const { view, own, profile } = state;
-  const departed = listDepartedPeers(own, asked.server?.status);
+  const departed = listDepartedPeers(own, queryResults.server?.status);
   const members = view.members.map(({ name, self }): [string, MemberEvidence] => {
     const isOpen = openElectionPorts?.get(name);
     const paths = view.reports.get(name)?.meshPaths;
     return [
       name,
       {
-        voteEvidence: self ? readOwnVoteEvidence(own, asked) : readVoteEvidence(view, asked, name),
+        voteEvidence: self
+          ? readOwnVoteEvidence(own, queryResults)
+          : readVoteEvidence(view, queryResults, name),
         isSteady: self || !rejoined.includes(name),
         absence: self ? 'confirmed' : 'unknown',
         electionPort: isOpen === undefined ? 'unknown' : isOpen ? 'passed' : 'failed',
-        hasNoRoute: asked.peers?.answer.answers.get(name)?.kind === 'no-route',
+        hasNoRoute: queryResults.peers?.answer.answers.get(name)?.kind === 'no-route',
         isLogWatched: view.reports.get(name)?.logWatched,
-        status: self ? readOwnStatus(state, asked) : readPeerStatus(view.reports.get(name)),
+        status: self ? readOwnStatus(state, queryResults) : readPeerStatus(view.reports.get(name)),
         meshPaths: paths && { ...paths, failedPeers: paths.failedPeers.map(view.resolveName) },
         hasLeft: departed.includes(name),
       },
@@ -75,17 +77,20 @@ export function collectStopEvidence(
   return {
     requirements: getStopRequirements(profile),
     members: new Map([...listedByPeers, ...members]),
-    data: compareData(view, state.reported, asked.server?.data?.stable ?? [], {
+    data: compareData(view, state.reported, queryResults.server?.data?.stable ?? [], {
       ...observations,
-      isPeerStatusUnread: observations.isPeerStatusUnread || hasUnreadableVoter(state, asked),
+      isPeerStatusUnread:
+        observations.isPeerStatusUnread || hasUnreadableVoter(state, queryResults),
     }),
     // A sidecar that has restarted does not know whether a failed primary ran in its own pod.
     clientData:
-      clientData === 'absent' && asked.server?.status.failover?.activity ? 'unknown' : clientData,
+      clientData === 'absent' && queryResults.server?.status.failover?.activity
+        ? 'unknown'
+        : clientData,
     testsElectionPorts: openElectionPorts !== null,
     dns: observations.dns,
-    mesh: collectMeshEvidence(state, asked, observations),
-    isVoterListStated: state.hasMembersFile || doesServerStateVoters(own, asked),
+    mesh: collectMeshEvidence(state, queryResults, observations),
+    isVoterListStated: state.hasMembersFile || doesServerStateVoters(own, queryResults),
   };
 }
 

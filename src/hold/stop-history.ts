@@ -16,7 +16,7 @@ const RELAYED_COMPARISON_MS = COMPARISON_MS + SETTLE_MS;
 
 /** Returns a function that lists the recent reasons to distrust a comparison of the data. */
 export function trackComparisonHistory(dependencies: TrackerDependencies): () => ComparisonHistory {
-  const { onReport, clock, asked } = dependencies;
+  const { onReport, clock, getQueryResults } = dependencies;
   const hasPeerBegunToServe = trackServingPeers(dependencies);
   const hasNewVoter = trackNewVoters(dependencies);
   let divergedMs = Number.NEGATIVE_INFINITY;
@@ -29,9 +29,9 @@ export function trackComparisonHistory(dependencies: TrackerDependencies): () =>
     if (lackedStatus) statusReturnedMs = clock();
     // A server that does not serve states nothing about its data.
     lackedStatus =
-      quorum.evidence === 'unanswered' || asked().server?.status.state === 'not-serving';
+      quorum.evidence === 'unanswered' || getQueryResults().server?.status.state === 'not-serving';
     if (wasPeerUnanswered) peerUnansweredMs = clock();
-    wasPeerUnanswered = listPeerReports(asked()).some(isStatusUnread);
+    wasPeerUnanswered = listPeerReports(getQueryResults()).some(isStatusUnread);
   });
   return () => ({
     // The memory must expire, because constant writes can prevent every later comparison.
@@ -44,11 +44,11 @@ export function trackComparisonHistory(dependencies: TrackerDependencies): () =>
 }
 
 /** Returns a function that tells whether a peer's list of voters has recently grown, as in a resize. */
-function trackNewVoters({ onReport, clock, asked }: TrackerDependencies): () => boolean {
+function trackNewVoters({ onReport, clock, getQueryResults }: TrackerDependencies): () => boolean {
   const sizes = new Map<string, number>();
   let addedAtMs = Number.NEGATIVE_INFINITY;
   onReport(() => {
-    for (const [peer, response] of asked().peers?.answer.answers ?? []) {
+    for (const [peer, response] of getQueryResults().peers?.answer.answers ?? []) {
       if (response.kind !== 'answered') continue;
       const { voters = [] } = response.report;
       if (voters.length > (sizes.get(peer) ?? 0)) addedAtMs = clock();
@@ -62,7 +62,11 @@ function trackNewVoters({ onReport, clock, asked }: TrackerDependencies): () => 
  * Returns a function that tells whether a peer began to serve clients so recently that its number of
  * data entries may not have been compared with the other servers' numbers yet.
  */
-function trackServingPeers({ onReport, clock, asked }: TrackerDependencies): () => boolean {
+function trackServingPeers({
+  onReport,
+  clock,
+  getQueryResults,
+}: TrackerDependencies): () => boolean {
   /** The time is null for a peer that does not serve, which therefore holds no stop. */
   let servingSinceMs = new Map<string, number | null>();
   function findStartMs(name: string, response: PeerResponse): number | null {
@@ -75,7 +79,7 @@ function trackServingPeers({ onReport, clock, asked }: TrackerDependencies): () 
     return inQuorum === true && evidence === 'server' ? (previousMs ?? clock()) : null;
   }
   onReport(() => {
-    const responses = [...(asked().peers?.answer.answers ?? [])];
+    const responses = [...(getQueryResults().peers?.answer.answers ?? [])];
     servingSinceMs = new Map(responses.map(([name, one]) => [name, findStartMs(name, one)]));
   });
   return () =>
@@ -90,14 +94,14 @@ interface OwnVoteHistory {
 }
 
 export function trackOwnVote(
-  { onReport, clock, asked }: TrackerDependencies,
+  { onReport, clock, getQueryResults }: TrackerDependencies,
   mayStillVote: (report: Report) => boolean,
 ): OwnVoteHistory {
   let possibleVoteMs = clock();
   let noVoteMs = Number.NEGATIVE_INFINITY;
   let respondingPeers = 0;
   onReport((report) => {
-    const responding = listPeerReports(asked()).length;
+    const responding = listPeerReports(getQueryResults()).length;
     const showsQuorum = isLeaderOrLearner(report.role) || report.ensemble.spare !== null;
     // The peers may have had a quorum while this sidecar could not reach them.
     const hasPeerReturned = responding > respondingPeers;

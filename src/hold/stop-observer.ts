@@ -25,7 +25,7 @@ const MAX_PEER_RESULTS_AGE_MS = 2 * SETTLE_MS;
 export interface StopObserverDependencies {
   readonly report: () => Report;
   readonly onReport: (listener: (report: Report) => void) => unknown;
-  readonly asked: () => QueryResults;
+  readonly getQueryResults: () => QueryResults;
   /** Whether the sidecar queries its own server and the other members' sidecars. */
   readonly queries: { readonly server: boolean; readonly peers: boolean };
   readonly profile: Profile;
@@ -48,7 +48,7 @@ export interface StopObserver {
 }
 
 export function createStopObserver(dependencies: StopObserverDependencies): StopObserver {
-  const { asked, clock, queries, profile, hasMembersFile } = dependencies;
+  const { getQueryResults, clock, queries, profile, hasMembersFile } = dependencies;
   const listRejoined = trackRejoinedVoters(dependencies);
   const listMissedByPeers = trackVotersMissedByPeers(dependencies);
   const readComparisonHistory = trackComparisonHistory(dependencies);
@@ -63,7 +63,7 @@ export function createStopObserver(dependencies: StopObserverDependencies): Stop
   const requirements = getStopRequirements(profile);
   let clientData: DataPresence = 'unknown';
   function updateClientData(): DataPresence {
-    const failovers = [asked().server?.status.failover ?? []].flat();
+    const failovers = [getQueryResults().server?.status.failover ?? []].flat();
     clientData = detectClientData(profile, requirements, {
       openPorts: dependencies.listOpenPorts(),
       failovers,
@@ -79,7 +79,7 @@ export function createStopObserver(dependencies: StopObserverDependencies): Stop
   });
 
   function describeEnsemble(own: Report): { view: EnsembleView; reported: EnsembleFacts } {
-    const answers = asked().peers?.answer.answers ?? null;
+    const answers = getQueryResults().peers?.answer.answers ?? null;
     const view = buildEnsembleView({ own, answers, profile, observers: dependencies.observers() });
     return { view, reported: computeClusterQuorumState(view, profile.quorum) };
   }
@@ -91,7 +91,7 @@ export function createStopObserver(dependencies: StopObserverDependencies): Stop
   }
 
   function describeMissingEvidence(): string | null {
-    const { peers } = asked();
+    const { peers } = getQueryResults();
     const own = dependencies.report();
     noteFirstScan(own);
     // A new sidecar does not know which voters have only just rejoined, and its first queries may
@@ -111,13 +111,17 @@ export function createStopObserver(dependencies: StopObserverDependencies): Stop
     const { view, reported } = describeEnsemble(own);
     return {
       reported,
-      evidence: collectStopEvidence({ view, reported, own, profile, hasMembersFile }, asked(), {
-        clientData: updateClientData(),
-        rejoined: listRejoined(),
-        missedByPeers: listMissedByPeers(),
-        ...readComparisonHistory(),
-        ...tests,
-      }),
+      evidence: collectStopEvidence(
+        { view, reported, own, profile, hasMembersFile },
+        getQueryResults(),
+        {
+          clientData: updateClientData(),
+          rejoined: listRejoined(),
+          missedByPeers: listMissedByPeers(),
+          ...readComparisonHistory(),
+          ...tests,
+        },
+      ),
       name: own.member.name,
       configuredSize: own.quorum.configuredSize ?? null,
       outForMs: outForMs && Math.min(outForMs, ownVote.measureTimeWithoutVoteMs()),
@@ -127,7 +131,7 @@ export function createStopObserver(dependencies: StopObserverDependencies): Stop
       stopping: listStopping(rounds !== null || own.stopping?.state === 'held'),
       rounds: queries.peers ? rounds : null,
       role: own.role,
-      hasPeerReports: haveVotersResponded(asked().peers),
+      hasPeerReports: haveVotersResponded(getQueryResults().peers),
     };
   }
 

@@ -72,7 +72,7 @@ interface ShutdownTracker {
  * through this member's report.
  */
 export function createPreStopCoordinator(dependencies: StopDependencies): PreStopCoordinator {
-  const { clock, wallClock, asked } = dependencies;
+  const { clock, wallClock, getQueryResults } = dependencies;
   const decide = createStopDecider(createStopObserver(dependencies), createStopTests(dependencies));
   const waiting = new Set<PendingRequest>();
   let stop: ShutdownTracker | null = null;
@@ -84,7 +84,7 @@ export function createPreStopCoordinator(dependencies: StopDependencies): PreSto
     return {
       since: wallClock().toISOString(),
       roundEnds: 0,
-      lastRoundMs: asked().peers?.atMs ?? null,
+      lastRoundMs: getQueryResults().peers?.atMs ?? null,
       answeredMs: null,
       hasLeft: false,
     };
@@ -98,7 +98,7 @@ export function createPreStopCoordinator(dependencies: StopDependencies): PreSto
 
   function pollShutdown(): void {
     if (stop === null) return;
-    const atMs = asked().peers?.atMs ?? null;
+    const atMs = getQueryResults().peers?.atMs ?? null;
     if (atMs !== stop.lastRoundMs) stop.roundEnds += 1;
     stop.lastRoundMs = atMs;
     if (waiting.size > 0) respondToWaitingRequests();

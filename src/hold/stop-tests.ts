@@ -7,7 +7,7 @@ import { SETTLE_MS } from '../common/model/stop-checks.ts';
 import type { DnsCheck } from './dns-check.ts';
 
 export interface StopTestDependencies {
-  readonly asked: () => QueryResults;
+  readonly getQueryResults: () => QueryResults;
   /** Null if the system has no separate election port, or if `--ask peers` is not set. */
   readonly electionCheck: ElectionPortCheck | null;
   readonly dnsCheck?: DnsCheck;
@@ -32,7 +32,7 @@ export interface StopTests {
 }
 
 export function createStopTests({
-  asked,
+  getQueryResults,
   electionCheck,
   dnsCheck,
   refreshEnvoy,
@@ -44,11 +44,11 @@ export function createStopTests({
       openElectionPorts: electionCheck?.readResults() ?? null,
       dns: dnsCheck?.readResult(),
       canTestMesh: electionCheck?.canTestMesh() ?? false,
-      isProxyConfigurationRecent: clock() - (asked().envoy?.atMs ?? clock()) <= SETTLE_MS,
+      isProxyConfigurationRecent: clock() - (getQueryResults().envoy?.atMs ?? clock()) <= SETTLE_MS,
     }),
     start({ ports, isDryRun }) {
       const portTests =
-        ports && (electionCheck !== null || asked().envoy !== null)
+        ports && (electionCheck !== null || getQueryResults().envoy !== null)
           ? [electionCheck?.refresh(), refreshEnvoy(), refreshLeaderPort?.()]
           : [];
       // A dry run decides only once more, so an answer of DNS must not expire during its other tests.

@@ -3,7 +3,7 @@ import type { StoppingPeer } from './checks/hold-policy.ts';
 import { MEMORY_MS } from './checks/stop-facts.ts';
 
 interface TrackerDependencies {
-  readonly asked: () => QueryResults;
+  readonly getQueryResults: () => QueryResults;
   /** A monotonic clock in milliseconds. */
   readonly clock: () => number;
 }
@@ -15,7 +15,7 @@ interface TrackerDependencies {
  * local server waits to stop.
  */
 export function trackStoppingPeers({
-  asked,
+  getQueryResults,
   clock,
 }: TrackerDependencies): (isWaiting: boolean) => StoppingPeer[] {
   const known = new Map<string, StoppingPeer & { readonly seenMs: number }>();
@@ -24,7 +24,7 @@ export function trackStoppingPeers({
       if (!isWaiting && clock() - peer.seenMs >= MEMORY_MS) known.delete(name);
       else known.set(name, { ...peer, isHeld: false });
     }
-    for (const [name, response] of asked().peers?.answer.answers ?? []) {
+    for (const [name, response] of getQueryResults().peers?.answer.answers ?? []) {
       if (response.kind !== 'answered') continue;
       const { member, stopping } = response.report;
       const pod = member.name ?? name;

@@ -60,7 +60,7 @@ export interface StatusPageDependencies {
   readonly stopSignal: AbortSignal;
   readonly profile: Profile;
   readonly transitions: () => readonly Transition[];
-  readonly asked: () => QueryResults;
+  readonly getQueryResults: () => QueryResults;
   /** Returns the names of the non-voting members. */
   readonly observers: () => ReadonlySet<string>;
   readonly runbookUrl: string | null;
@@ -77,7 +77,7 @@ export function createStatusPageDataProvider(
   let timeline = EMPTY_TIMELINE;
   let history = EMPTY_ENSEMBLE_HISTORY;
   sources.onReport((report) => {
-    const answers = sources.asked().peers?.answer.answers ?? null;
+    const answers = sources.getQueryResults().peers?.answer.answers ?? null;
     timeline = addStatusesToTimeline(
       timeline,
       getCurrentMemberStatuses(report, answers),
@@ -111,11 +111,14 @@ export function createStatusPageDataProvider(
  */
 export function combineLatestMemberReports({
   view,
-  asked,
+  getQueryResults,
   profile,
   observers,
-}: Pick<StatusPageDependencies, 'view' | 'asked' | 'profile' | 'observers'>): EnsembleView {
-  const { peers } = asked();
+}: Pick<
+  StatusPageDependencies,
+  'view' | 'getQueryResults' | 'profile' | 'observers'
+>): EnsembleView {
+  const { peers } = getQueryResults();
   const answers = peers?.answer.answers ?? null;
   return buildEnsembleView({ own: view.report(), answers, profile, observers: observers() });
 }

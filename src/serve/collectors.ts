@@ -138,7 +138,7 @@ export async function createCollectors(
   }
 
   const getMembership = (): MemberContext => ({
-    asked: pollers.getResults(),
+    queryResults: pollers.getResults(),
     ensemble: members.ensemble(),
     names: names.answers(),
     podAddresses: command.podAddresses ?? interfaces.addresses(),

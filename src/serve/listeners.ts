@@ -98,7 +98,7 @@ export function createHttpHandlers(sources: AppDependencies): Apps {
     ...sources,
     view: agent,
     transitions,
-    asked: getQueryResults,
+    getQueryResults,
     observers: listObservers,
   };
   const page = createStatusPageDataProvider({ ...viewSources, onReport: agent.onReport });

@@ -35,12 +35,12 @@ export function createStopCoordination(
   const electionCheck = createElectionPortClient(command, {
     clock,
     report: agent.report,
-    asked: getQueryResults,
+    getQueryResults,
     listOtherMembers,
   });
   let leaderPortTest: LeaderPortTest | undefined;
   const stops = createPreStopCoordinator({
-    asked: getQueryResults,
+    getQueryResults,
     queries: { server: isServerStatusQueryEnabled(command), peers: command.ask.includes('peers') },
     observers: listObservers,
     listOpenPorts: () =>
@@ -74,7 +74,7 @@ export function createStopCoordination(
       delay,
       listOtherMembers,
       report: agent.report,
-      asked: getQueryResults,
+      getQueryResults,
       canTestMesh: electionCheck.canTestMesh,
       port: quorumPort,
       probePort: createPortTester(quorumPort),

@@ -10,14 +10,14 @@ import { scanCoordinatorAndNode } from '../agent/report/coordinator-scans.ts';
 
 /** Returns why the node must not stop, one minute after its sidecar has started. */
 function findStopRisk(lastHeartbeatSecond: number): string | null {
-  const { own, asked } = scanCoordinatorAndNode(lastHeartbeatSecond);
+  const { own, queryResults } = scanCoordinatorAndNode(lastHeartbeatSecond);
   assert.deepEqual(listCodes(own), []);
-  const answers = asked.peers?.answer.answers ?? null;
+  const answers = queryResults.peers?.answer.answers ?? null;
   const view = buildEnsembleView({ own, answers, profile: nifi, observers: new Set() });
   const reported = computeClusterQuorumState(view, nifi.quorum);
   const { members } = collectStopEvidence(
     { view, reported, own, profile: nifi, hasMembersFile: false },
-    { ...NO_QUERY_RESULTS, ...asked },
+    { ...NO_QUERY_RESULTS, ...queryResults },
     {
       clientData: 'present',
       rejoined: [],

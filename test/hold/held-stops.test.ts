@@ -133,7 +133,7 @@ const FAULTS: Readonly<Record<StopCheckName, readonly Fault[] | string>> = {
       closedElectionPorts: [ADDRESSES[2]],
       pods: [
         SAME_DATA,
-        { ...SAME_DATA, asked: { blockedElectionPorts: [ADDRESSES[2]] } },
+        { ...SAME_DATA, queryResults: { blockedElectionPorts: [ADDRESSES[2]] } },
         SAME_DATA,
       ],
     },
@@ -144,7 +144,7 @@ const FAULTS: Readonly<Record<StopCheckName, readonly Fault[] | string>> = {
       finding: 'mesh-path-failed',
       profile: zookeeper,
       pods: [
-        { ...MESHED, asked: { meshTest: { failedPeers: [ADDRESSES[2]] } } },
+        { ...MESHED, queryResults: { meshTest: { failedPeers: [ADDRESSES[2]] } } },
         MESHED,
         SAME_DATA,
       ],

@@ -16,19 +16,19 @@ function findLastUnsteadySecond(...phases: readonly Phase[]): number | null {
   const peerReport = view.reports.get(voter?.name ?? '');
   assert.ok(voter !== undefined && peerReport !== undefined);
   let second = 0;
-  let asked = NO_QUERY_RESULTS;
+  let queryResults = NO_QUERY_RESULTS;
   let publish = (_: Report) => {};
   const listRejoined = trackRejoinedVoters({
     onReport: (listener) => {
       publish = listener;
     },
-    asked: () => asked,
+    getQueryResults: () => queryResults,
     clock: () => second * 1_000,
   });
   let last: number | null = null;
   for (const [seconds, state, evidence] of phases) {
     const answer = { kind: 'answered', rttMs: 1, report: { ...peerReport, evidence } } as const;
-    asked = { ...NO_QUERY_RESULTS, ...peers([], new Map([[voter.name, answer]])) };
+    queryResults = { ...NO_QUERY_RESULTS, ...peers([], new Map([[voter.name, answer]])) };
     for (const end = second + seconds; second < end; second += 1) {
       publish({ ...report, ensemble: { ...report.ensemble, voters: [{ ...voter, state }] } });
       if (listRejoined().includes(voter.name)) last = second;

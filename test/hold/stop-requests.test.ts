@@ -57,28 +57,28 @@ function createMember(
     ...describeMember('zk-1'),
     ...own,
   });
-  let asked: QueryResults = NO_QUERY_RESULTS;
+  let queryResults: QueryResults = NO_QUERY_RESULTS;
   let work: (() => void) | null = null;
   const listeners = new Set<(report: Report) => void>();
   const states: string[] = [];
   const requests = createPreStopCoordinator({
     report: () => report,
     onReport: (listener) => listeners.add(listener),
-    asked: () => asked,
+    getQueryResults: () => queryResults,
     profile: zookeeper,
     hasMembersFile: false,
     listOpenPorts: () => [],
     queries: {
       server: true,
       get peers() {
-        return asked.peers !== null;
+        return queryResults.peers !== null;
       },
     },
     electionCheck: probePort
       ? createElectionPortCheck({
           clock: () => nowMs,
           report: () => report,
-          asked: () => asked,
+          getQueryResults: () => queryResults,
           probePort,
           listOtherMembers: () =>
             OTHERS.map((name) => ({ name, voter: true, addresses: [`address of ${name}`] })),
@@ -86,7 +86,7 @@ function createMember(
       : null,
     async refreshEnvoy() {
       const answer = readEnvoy();
-      asked = { ...asked, envoy: answer && { answer, atMs: nowMs } };
+      queryResults = { ...queryResults, envoy: answer && { answer, atMs: nowMs } };
     },
     observers: () => new Set(),
     publish(stopping) {
@@ -135,7 +135,7 @@ function createMember(
         ]),
       );
       const answer = { answers: new Map(all), history, reportTimings: new Map() };
-      asked = { ...asked, peers: { answer, atMs: nowMs } };
+      queryResults = { ...queryResults, peers: { answer, atMs: nowMs } };
       work?.();
     },
     updateReport(changes: Partial<Report>) {

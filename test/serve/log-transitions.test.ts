@@ -154,7 +154,7 @@ test('the warning about the size names a missing password first', () => {
   const report = scanOnce(
     LEADER,
     { ensemble: { kind: 'unset' }, isStatusOptional: true },
-    { asked: { server } },
+    { queryResults: { server } },
   );
   const [line = ''] = listSizeWarnings(Array(5).fill(report));
   for (const text of [line, report.readiness.reason])

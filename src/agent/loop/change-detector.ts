@@ -97,7 +97,7 @@ export function createHealthInputChangeDetector(profile: Profile): HealthInputCh
   }
 
   function hasChanged(observation: Observation, filter: SocketRetentionFilter): boolean {
-    const { table, asked, nowMs } = observation;
+    const { table, queryResults, nowMs } = observation;
     const isClient = createSampledClientTest(filter, table);
     // A mesh proxy accepts the connections of clients on the same port as those of the members.
     const connections = (table?.connections ?? []).filter(
@@ -108,16 +108,16 @@ export function createHealthInputChangeDetector(profile: Profile): HealthInputCh
     );
     const listeners = table?.listeners ?? [];
     const sockets = [...listeners, ...connections];
-    const current = [...sockets.map(fingerprintSocket), ...listQueryStates(asked)];
+    const current = [...sockets.map(fingerprintSocket), ...listQueryStates(queryResults)];
     const isSame =
       haveSameValues(current, previous) &&
       // Each poll of Envoy returns a new object, although the configuration rarely changes.
-      isDeepStrictEqual(asked.envoy?.answer, previousEnvoy);
+      isDeepStrictEqual(queryResults.envoy?.answer, previousEnvoy);
     // A silent peer's socket at a mesh proxy may be among the unstored clients. Only a full scan finds it.
     const mayHideStall = table?.hasUnstoredClients === true && connections.some(isOverdue);
     if (!isSame || mayHideStall) changedMs = nowMs;
     previous = current;
-    previousEnvoy = asked.envoy?.answer;
+    previousEnvoy = queryResults.envoy?.answer;
     const details = listDetails(observation, connections);
     // Without heartbeats or a member list, only the regular scans find such a stall.
     const needsScans =

@@ -16,7 +16,7 @@ import type { PodEnvironmentSnapshot } from './loop.ts';
 
 export type MemberContext = Pick<
   PodEnvironmentSnapshot,
-  'ensemble' | 'names' | 'podAddresses' | 'asked'
+  'ensemble' | 'names' | 'podAddresses' | 'queryResults'
 >;
 
 const NO_ADDRESSES: readonly string[] = [];
@@ -47,11 +47,11 @@ export function listObservers(podName: string, context: MemberContext): Readonly
 export function listOtherMembers(podName: string, context: MemberContext): QueryableMember[] {
   // If the server lists only itself, the configured members may still have a quorum without it.
   // A list that only the leader reports needs no exception, because it keeps the configured members.
-  const isAlone = isServerListedAlone(context) && findLeaderMembers(context.asked) === null;
-  const asked = isAlone ? NO_QUERY_RESULTS : context.asked;
+  const isAlone = isServerListedAlone(context) && findLeaderMembers(context.queryResults) === null;
+  const queryResults = isAlone ? NO_QUERY_RESULTS : context.queryResults;
   const { ensemble, names } = context;
   const configured = listConfiguredAddresses(ensemble, names);
-  return listMembers(podName, { ...context, asked })
+  return listMembers(podName, { ...context, queryResults })
     .filter(({ self }) => !self)
     .map(({ name, addresses, observer }) => ({
       name,

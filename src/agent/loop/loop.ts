@@ -180,12 +180,12 @@ export function createAgent(
         isRefresh ||
         nowMs < regularUntilMs ||
         published.stopping !== null ||
-        context.asked.peers !== null,
+        context.queryResults.peers !== null,
     });
     if (polled === null) return;
     const observation = { ...polled, ...podContext.readInterfaces?.() };
     const recognition = observation.table
-      ? deps.recognizeSystem?.(observation.table.listeners, observation.asked.server?.status)
+      ? deps.recognizeSystem?.(observation.table.listeners, observation.queryResults.server?.status)
       : undefined;
     const assessment = assessMemberHealth(observation, evaluatorState, {
       ...settings,
@@ -215,8 +215,12 @@ export function createAgent(
 
   function preventDeadlock(report: Report): Report {
     if (!isProbedByKubelet) return report;
-    const { ensemble, asked } = podContext.now();
-    return wouldDeadlockColdStart({ ...initialSettings, ensemble }, report, asked.server?.status)
+    const { ensemble, queryResults } = podContext.now();
+    return wouldDeadlockColdStart(
+      { ...initialSettings, ensemble },
+      report,
+      queryResults.server?.status,
+    )
       ? withholdReadiness(report)
       : report;
   }

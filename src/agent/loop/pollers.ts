@@ -130,7 +130,7 @@ export function createStatusPollers(dependencies: StatusPollerDependencies): Sta
           clock,
           report,
           electionCheck,
-          asked: () => results,
+          getQueryResults: () => results,
           onResult: (meshTest) =>
             update(
               report().mesh.kind === 'none'

@@ -307,12 +307,13 @@ export function createSocketPoller(
 
   function chooseScanReason(request: PollRequest): ScanReason {
     const { confirms, rescan } = request;
-    const { asked } = request.context;
+    const { queryResults } = request.context;
     if (last === null) return 'start';
     // Scan more often if status queries are enabled and netlink is unavailable. Without netlink, a
     // status response is not evaluated until the next full socket scan.
     const hasResponses =
-      !sockets.canRefresh() && (asked.server ?? asked.peers ?? asked.envoy) !== null;
+      !sockets.canRefresh() &&
+      (queryResults.server ?? queryResults.peers ?? queryResults.envoy) !== null;
     const isQuiet = isSettled(request);
     // A healthy member scans again `later` only to watch a queue, whose socket each poll rereads.
     const expectsMore = rescan === 'soon' || (rescan === 'later' && !isQuiet);
@@ -320,7 +321,7 @@ export function createSocketPoller(
       hasResponses || last.moved || expectsMore || (!isQuiet && haveCountersChanged());
     // Scan immediately if the local server has just started serving, because the server then has
     // new connections. The CPU budget still applies.
-    const { server } = asked;
+    const { server } = queryResults;
     const hasRecovered =
       server?.status.state === 'serving' && server.consecutive === 1 && server.atMs > last.atMs;
     const limits = hasRecovered ? { ...scan, minIntervalMs: 0 } : scan;

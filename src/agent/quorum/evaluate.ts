@@ -146,7 +146,7 @@ function matchSocketsWithMembers(
     mesh: settings.mesh,
     podAddresses: listPodAddresses(table, observation, settings),
     wasPassthrough: previous.passthrough,
-    envoy: observation.asked.envoy?.answer,
+    envoy: observation.queryResults.envoy?.answer,
     memberAddresses: listMemberAddresses(ensemble, names),
     owner: { given: serverUids, learned: previous.serverOwners, trusted: previous.trustedOwners },
   });
@@ -174,7 +174,7 @@ function applyServerStatus(
   const reported = isAloneBesideOtherPods(configured, observation)
     ? ensemble
     : preferServerReportedMembers(ensemble, podName, observation, wasStandalone);
-  const usesQuorum = observation.asked.server?.status.noQuorum === undefined;
+  const usesQuorum = observation.queryResults.server?.status.noQuorum === undefined;
   return {
     ...configured,
     ensemble: rejectClientAddresses(reported, configured, table, observation),

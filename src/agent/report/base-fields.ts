@@ -16,8 +16,8 @@ export function buildBaseReportFields(
   observation: Observation,
   { profile, profileBy, recognition }: EvaluationSettings,
 ): BaseReportFields {
-  const { at, counters, interfaces, node, certificate, asked, scan } = observation;
-  const { server, srvr, envoy, peers } = asked;
+  const { at, counters, interfaces, node, certificate, queryResults, scan } = observation;
+  const { server, srvr, envoy, peers } = queryResults;
   const isAssumed = recognition?.kind === 'no-server' || recognition?.kind === 'unknown';
   return {
     schemaVersion: SCHEMA_VERSION,

@@ -117,7 +117,7 @@ function reportQuorum(evaluation: Evaluation, findings: readonly Finding[]): Rep
     ...(coordinatorHeartbeats && { coordinatorHeartbeats }),
     ...(!isOneShotScan(evaluation.history) && { peerSidecars: getPeerSidecarsState(evaluation) }),
     ...describeLocalVote(evaluation, evaluation.quorumStatus),
-    ...describeMembersForPeers(evaluation.observation.asked),
+    ...describeMembersForPeers(evaluation.observation.queryResults),
     ...(voterSource === 'server' && {
       source: voterSource,
       configuredSize: countVoters(configuredEnsemble),

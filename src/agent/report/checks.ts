@@ -77,7 +77,7 @@ export function runChecks(evaluation: Evaluation, findings: readonly Finding[]):
     const [status, reason] = run(evaluation, findings);
     return { name, status, reason };
   });
-  const noQuorum = evaluation.observation.asked.server?.status.noQuorum;
+  const noQuorum = evaluation.observation.queryResults.server?.status.noQuorum;
   if (noQuorum === undefined) return checks;
   // The quorum checks stay in the report, because the health endpoints and metrics already list them.
   const reason = `${NOT_APPLICABLE_REASON_PREFIX}: ${noQuorum}`;
@@ -171,9 +171,9 @@ function checkServer(evaluation: Evaluation): Result {
   const doubt = explainUnreadLoss(evaluation);
   if (doubt !== null) return ['unknown', doubt];
   const status = getFreshServerStatus(observation)?.status;
-  if (observation.asked.server === null && settings.profile.status === undefined)
+  if (observation.queryResults.server === null && settings.profile.status === undefined)
     return ['pass', `${NOT_APPLICABLE_REASON_PREFIX}: the profile defines no status request`];
-  if (observation.asked.server === null)
+  if (observation.queryResults.server === null)
     return ['pass', `${NOT_APPLICABLE_REASON_PREFIX}: the server is not queried (--ask server)`];
   if (status?.state !== 'serving')
     return ['unknown', status?.reason ?? 'the server status is unavailable'];

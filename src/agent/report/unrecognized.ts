@@ -18,7 +18,7 @@ export function fitToRecognition(findings: Finding[], evaluation: Evaluation): F
   const { recognition } = evaluation.settings;
   if (recognition?.kind === 'no-server') return describeMissingServer(recognition.otherPorts);
   return recognition?.kind === 'tentative' &&
-    !isReadable(evaluation.observation.asked.server?.status)
+    !isReadable(evaluation.observation.queryResults.server?.status)
     ? markAsSuspected(findings, evaluation, recognition.by)
     : findings;
 }

@@ -83,7 +83,11 @@ export async function scanProcFilesystem(
       files: PROC_NET_TCP_FILES,
       rowFilter: {
         ...buildSocketPriorityFilter(evaluation, names, STATE_BEFORE_FIRST_SCAN),
-        clients: buildClientFilter(evaluation, { asked: NO_QUERY_RESULTS, names, podAddresses }),
+        clients: buildClientFilter(evaluation, {
+          queryResults: NO_QUERY_RESULTS,
+          names,
+          podAddresses,
+        }),
       },
       context: {
         ...EMPTY_NON_SOCKET_HEALTH_INPUTS,
@@ -105,12 +109,12 @@ export async function scanProcFilesystem(
   ].filter((name) => !names.has(name));
   const resolved = {
     ...observation,
-    asked: { ...NO_QUERY_RESULTS, ...local },
+    queryResults: { ...NO_QUERY_RESULTS, ...local },
     names: new Map([...names, ...(await lookUpOnce(evaluation, serverNames))]),
   };
   return {
     ...resolved,
-    asked: { ...local, ...(await queryProxyAndPeers(command, evaluation, resolved)) },
+    queryResults: { ...local, ...(await queryProxyAndPeers(command, evaluation, resolved)) },
   };
 }
 
@@ -167,7 +171,7 @@ async function queryProxyAndPeers(
 ): Promise<Pick<QueryResults, 'envoy' | 'peers'>> {
   const { ask, listen, envoyAdmin, peerClientConfig, ensemble: wantsEnsemble } = command;
   const { ensemble, podName, profile } = evaluation;
-  const { asked, names, podAddresses } = observation;
+  const { queryResults, names, podAddresses } = observation;
   const detectMeshKind = () =>
     assessMemberHealth(observation, STATE_BEFORE_FIRST_SCAN, evaluation).report.mesh.kind;
   const queriesEnvoy =
@@ -177,7 +181,7 @@ async function queryProxyAndPeers(
     atMs: performance.now(),
   });
   const others = listOtherMembers(podName, {
-    asked,
+    queryResults,
     ensemble,
     names,
     podAddresses,

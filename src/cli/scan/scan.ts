@@ -176,13 +176,13 @@ function formatShort(name: string, { ready, findings, checks, scan }: Report): s
  */
 function formatEnsemble(
   { evaluation, allowDegraded, output }: ScanCommandSettings,
-  { asked, names, podAddresses }: Observation,
+  { queryResults, names, podAddresses }: Observation,
   own: Report,
   form: TerminalFormat,
 ): string {
   const { ensemble, podName, profile } = evaluation;
-  const answers = asked.peers?.answer.answers ?? null;
-  const observers = listObservers(podName, { asked, ensemble, names, podAddresses });
+  const answers = queryResults.peers?.answer.answers ?? null;
+  const observers = listObservers(podName, { queryResults, ensemble, names, podAddresses });
   const view = buildEnsembleView({ own, answers, profile, observers });
   const document = buildEnsembleStatusDocument(own, view);
   if (output === 'json') return `${JSON.stringify(document, null, 2)}\n`;

@@ -133,7 +133,7 @@ export function formatEnsembleHealthLine(
 ): string {
   const texts = troubles
     .slice(0, MAX_LISTED_PROBLEMS)
-    .map((trouble) => formatProblem(trouble, nowMs));
+    .map((problem) => formatProblem(problem, nowMs));
   const left = troubles.length - texts.length;
   return [summary, ...texts, ...(left > 0 ? [`${left} more`] : [])].join('; ');
 }

@@ -30,7 +30,7 @@ export interface Observation {
   readonly interfaces: readonly InterfaceReport[];
   /** The CPU load and free memory of the pod's node, or null if they are unknown. */
   readonly node: NodeLoad | null;
-  readonly asked: QueryResults;
+  readonly queryResults: QueryResults;
   /**
    * The certificate in the `--certificate` file that expires first, or `null` if the flag is not
    * set or the file is unreadable.
@@ -55,7 +55,7 @@ export interface Observation {
  */
 export type NonSocketHealthInputs = Pick<
   Observation,
-  'names' | 'podAddresses' | 'interfaces' | 'node' | 'asked' | 'certificate' | 'awakeSinceMs'
+  'names' | 'podAddresses' | 'interfaces' | 'node' | 'queryResults' | 'certificate' | 'awakeSinceMs'
 >;
 
 /**
@@ -67,7 +67,7 @@ export const EMPTY_NON_SOCKET_HEALTH_INPUTS: NonSocketHealthInputs = {
   podAddresses: null,
   interfaces: [],
   node: null,
-  asked: NO_QUERY_RESULTS,
+  queryResults: NO_QUERY_RESULTS,
   certificate: null,
   awakeSinceMs: null,
 };

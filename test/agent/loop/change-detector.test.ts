@@ -111,8 +111,8 @@ test('a poll of Envoy counts as a change only if the response differs', () => {
   const isChange = (second: EnvoyResponse | null) => {
     const { hasChanged } = createHealthInputChangeDetector(zookeeper);
     const poll = (answer: EnvoyResponse | null, nowMs: number) => {
-      const asked = { ...NO_QUERY_RESULTS, envoy: answer && { answer, atMs: nowMs } };
-      return hasChanged({ ...observe(buildTable([]), { nowMs }), asked }, KEEP_ALL_SOCKETS);
+      const queryResults = { ...NO_QUERY_RESULTS, envoy: answer && { answer, atMs: nowMs } };
+      return hasChanged({ ...observe(buildTable([]), { nowMs }), queryResults }, KEEP_ALL_SOCKETS);
     };
     poll(first, 0);
     return poll(second, 60_000);

@@ -82,7 +82,7 @@ export function createAgentHarness(
         interfaces: [],
         node: null,
         certificate: null,
-        asked: NO_QUERY_RESULTS,
+        queryResults: NO_QUERY_RESULTS,
         ...around(),
       }),
       onScan: (one) => seen.push(one),

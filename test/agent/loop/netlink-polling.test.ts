@@ -265,7 +265,9 @@ test('nothing is deferred while a reader keeps reading or a stop is announced, o
     answer: { answers: new Map(), history: new Map(), reportTimings: new Map() },
     atMs: 0,
   };
-  const asking = await startSteadyMember(t, () => ({ asked: { ...NO_QUERY_RESULTS, peers } }));
+  const asking = await startSteadyMember(t, () => ({
+    queryResults: { ...NO_QUERY_RESULTS, peers },
+  }));
   assert.equal(await countReportsDuring(asking.harness, 60_000), 12);
 });
 

@@ -27,7 +27,7 @@ for (const [role, rows] of [
 ] as const) {
   const ready = repeatScan(rows, 10);
   const after = (history: readonly PeerQueryHistory[]): Report =>
-    getLastReport([...ready, { rows, atMs: 11_000, asked: peers(history) }]);
+    getLastReport([...ready, { rows, atMs: 11_000, queryResults: peers(history) }]);
 
   test(`a ${role} is isolated and unready if requests to most peers time out`, () => {
     assert.equal(getLastReport(ready).ready, true);
@@ -67,7 +67,7 @@ test('a follower that reaches its leader stays in the quorum even if other peers
       (name) => [name, names.includes(name) ? silence : silent(10_000, 0)] as const,
     );
     const answer = { answers: new Map(), history: new Map(history), reportTimings: new Map() };
-    return { rows: LEARNER, atMs: 11_000, asked: { peers: { answer, atMs: 11_000 } } };
+    return { rows: LEARNER, atMs: 11_000, queryResults: { peers: { answer, atMs: 11_000 } } };
   };
   const bridged = getLastReport([...learns, cutFrom(OTHER, ...others)], { ensemble });
   assert.equal(bridged.ready, true);
@@ -76,7 +76,7 @@ test('a follower that reaches its leader stays in the quorum even if other peers
 });
 
 test('a member settles again after an isolation ends', () => {
-  const partitioned = { rows: LEARNER, asked: peers([silent(9_000, 2), silent(9_000, 2)]) };
+  const partitioned = { rows: LEARNER, queryResults: peers([silent(9_000, 2), silent(9_000, 2)]) };
   const all = runScans([
     ...repeatScan(LEARNER, 10),
     { ...partitioned, atMs: 11_000 },
@@ -104,7 +104,7 @@ test('a serving status ends the settling time early', () => {
     { rows: LEARNER, atMs: 1_200 },
   ];
   assert.equal(getLastReport(joined).ready, false);
-  const servingStep = { rows: LEARNER, atMs: 1_400, asked: srvr(SERVING, 1_300) };
+  const servingStep = { rows: LEARNER, atMs: 1_400, queryResults: srvr(SERVING, 1_300) };
   assert.equal(getLastReport([...joined, servingStep]).ready, true);
 });
 
@@ -113,7 +113,7 @@ test('a status from before the member joined does not grant readiness', () => {
     { rows: LOOKING, atMs: 0 },
     { rows: LEARNER, atMs: 1_000 },
     { rows: LEARNER, atMs: 1_200 },
-    { rows: LEARNER, atMs: 1_400, asked: srvr(SERVING, 1_100) },
+    { rows: LEARNER, atMs: 1_400, queryResults: srvr(SERVING, 1_100) },
   ]);
   assert.equal(report.inQuorum, true);
   assert.equal(report.ready, false);
@@ -123,10 +123,10 @@ test('a not-serving status blocks readiness while it is recent', () => {
   const steps: Step[] = Array.from({ length: 20 }, (_, second) => ({
     rows: LEARNER,
     atMs: second * 1_000,
-    asked: srvr({ kind: 'not-serving' }, second * 1_000),
+    queryResults: srvr({ kind: 'not-serving' }, second * 1_000),
   }));
   assert.ok(runScans(steps).every(({ ready }) => !ready));
-  const stale = { rows: LEARNER, asked: srvr({ kind: 'not-serving' }, 19_000) };
+  const stale = { rows: LEARNER, queryResults: srvr({ kind: 'not-serving' }, 19_000) };
   const late = [
     { ...stale, atMs: 29_000 },
     { ...stale, atMs: 29_001 },
@@ -142,7 +142,7 @@ test('a not-serving status blocks readiness while it is recent', () => {
 test('an outdated not-serving status raises a finding but no longer blocks readiness', () => {
   const steps = [
     ...repeatScan(LEARNER, 10),
-    ...repeatScan(LEARNER, 20, { asked: srvr({ kind: 'not-serving' }, 11_000) }).map(
+    ...repeatScan(LEARNER, 20, { queryResults: srvr({ kind: 'not-serving' }, 11_000) }).map(
       (step, at) => ({
         ...step,
         atMs: 11_000 + at * 1_000,
@@ -173,11 +173,13 @@ for (const [title, rows, answer, since] of [
   ],
 ] as const) {
   test(`${title}: a finding after 15 s, or immediately in a one-shot scan`, () => {
-    const asked = srvr(answer, 0);
-    const all = runScans(repeatScan(rows, 17, { asked }));
+    const queryResults = srvr(answer, 0);
+    const all = runScans(repeatScan(rows, 17, { queryResults }));
     const first = all.findIndex((report) => listCodes(report).includes('srvr-disagrees'));
     assert.equal(first, since + 15);
-    assert.ok(listCodes(getLastReport([{ rows, asked }], ONE_SHOT)).includes('srvr-disagrees'));
+    assert.ok(
+      listCodes(getLastReport([{ rows, queryResults }], ONE_SHOT)).includes('srvr-disagrees'),
+    );
   });
 }
 
@@ -194,7 +196,7 @@ for (const [title, rows, answer] of [
   ],
 ] as const) {
   test(`${title}, which is not a disagreement`, () => {
-    const report = getLastReport(repeatScan(rows, 40, { asked: srvr(answer, 0) }));
+    const report = getLastReport(repeatScan(rows, 40, { queryResults: srvr(answer, 0) }));
     assert.ok(!listCodes(report).includes('srvr-disagrees'));
   });
 }
@@ -222,8 +224,11 @@ test('reports of peers reveal a second leader and a different member list', () =
       },
     ],
   };
-  const asked = peers([silent(0, 0)], new Map([[PEER, answered(second)]]));
-  const report = getLastReport([...repeatScan(LEADER, 10), { rows: LEADER, atMs: 11_000, asked }]);
+  const queryResults = peers([silent(0, 0)], new Map([[PEER, answered(second)]]));
+  const report = getLastReport([
+    ...repeatScan(LEADER, 10),
+    { rows: LEADER, atMs: 11_000, queryResults },
+  ]);
   assert.deepEqual(listCodes(report), [
     'duplicate-leader',
     'member-list-mismatch',
@@ -237,9 +242,9 @@ test('reports of peers reveal a second leader and a different member list', () =
 
 test('no queried source improves the verdict of the sockets', () => {
   const serving = srvr(SERVING, 0);
-  assert.equal(getLastReport(repeatScan(LOOKING, 20, { asked: serving })).ready, false);
-  assert.equal(getLastReport(repeatScan(LOOKING, 20, { asked: serving })).verdict, 'broken');
-  const unread = { table: null, asked: serving };
+  assert.equal(getLastReport(repeatScan(LOOKING, 20, { queryResults: serving })).ready, false);
+  assert.equal(getLastReport(repeatScan(LOOKING, 20, { queryResults: serving })).verdict, 'broken');
+  const unread = { table: null, queryResults: serving };
   assert.equal(getLastReport(repeatScan(LEARNER, 20, unread), AGENT).verdict, 'unknown');
 });
 
@@ -257,12 +262,12 @@ test("a leader's votes agree with its summary if a mesh hides a silent follower"
     inQuorum: true,
     verdict: 'healthy',
   });
-  const asked = peers(
+  const queryResults = peers(
     [silent(10_000, 0), silent(10_000, 1)],
     new Map([[PEER, { kind: 'answered', rttMs: 1, report }]]),
   );
   const { quorum, ensemble, ready } = getLastReport(
-    [...repeatScan(rows, 10), { rows, atMs: 11_000, asked }],
+    [...repeatScan(rows, 10), { rows, atMs: 11_000, queryResults }],
     { ensemble: listByAddress(POD, PEER, OTHER) },
   );
   assert.match(ensemble.summary, /^at least 2 of 3/);

@@ -8,14 +8,14 @@ import { zookeeper } from '../../../src/systems/zookeeper/profile.ts';
 import { buildTable, POD } from '../connections/rows.ts';
 
 /** The fields of an observation that a test can override. */
-export interface ObservationOverrides extends Partial<Omit<Observation, 'asked'>> {
-  readonly asked?: Partial<QueryResults>;
+export interface ObservationOverrides extends Partial<Omit<Observation, 'queryResults'>> {
+  readonly queryResults?: Partial<QueryResults>;
 }
 
 /** Builds the observation of an idle pod with these sockets. */
 export function observe(
   rows: readonly Socket[] | SocketTable,
-  { asked, nowMs = 0, ...overrides }: ObservationOverrides = {},
+  { queryResults, nowMs = 0, ...overrides }: ObservationOverrides = {},
   profile: Profile = zookeeper,
 ): Observation {
   const table = 'listeners' in rows ? rows : buildTable(rows, 4096, profile);
@@ -30,7 +30,7 @@ export function observe(
     interfaces: [],
     node: null,
     certificate: null,
-    asked: { ...NO_QUERY_RESULTS, ...asked },
+    queryResults: { ...NO_QUERY_RESULTS, ...queryResults },
     kernel: 'linux',
     awakeSinceMs: 0,
     scan: {

@@ -143,7 +143,7 @@ export function simulate(scenario: Scenario): (index: number) => {
       },
       {
         podAddresses: [toAddress(self)],
-        asked: {
+        queryResults: {
           ...peers([], answers),
           server: readStatus(self),
         },

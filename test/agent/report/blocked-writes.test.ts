@@ -47,7 +47,7 @@ for (const [state, rows, fields, stalledMs, reason] of [
     const commits = { position: '0x1', pending: 1 };
     const status = createServerStatus('serving', { ...fields, commits });
     const server = { ...recordServerStatus(null, status, 0), stalledMs };
-    const { quorum, ready } = scanOnce(rows, {}, { asked: { server } });
+    const { quorum, ready } = scanOnce(rows, {}, { queryResults: { server } });
     assert.deepEqual([quorum.writesBlocked, quorum.writesBlockedBy], [reason && true, reason]);
     assert.equal(ready, stalledMs === 0);
   });

@@ -99,7 +99,7 @@ const MESHED = [
 function createSecondLeaderStep(): Step {
   const own = scanSockets(LEADER);
   const other = { ...own, member: { name: 'zk-1', addresses: [PEER] }, peers: [] };
-  return { rows: LEADER, asked: peers([silent(0, 0)], new Map([[PEER, answered(other)]])) };
+  return { rows: LEADER, queryResults: peers([silent(0, 0)], new Map([[PEER, answered(other)]])) };
 }
 
 /** Both peers reach this member, and neither reaches the other. */
@@ -124,7 +124,7 @@ function partitionPeers(): Step {
       return [name, answered(other)] as const;
     }),
   );
-  return { rows: LOOKING, asked: peers([silent(0, 0), silent(0, 0)], answers) };
+  return { rows: LOOKING, queryResults: peers([silent(0, 0), silent(0, 0)], answers) };
 }
 
 /** Simulates 12 s in which every connection to a peer closes immediately. */
@@ -152,7 +152,7 @@ function createListMismatchStep(): Step {
     member: { name: 'zk-1', addresses: [PEER] },
     peers: [far],
   };
-  return { rows: LEADER, asked: peers([silent(0, 0)], new Map([[PEER, answered(other)]])) };
+  return { rows: LEADER, queryResults: peers([silent(0, 0)], new Map([[PEER, answered(other)]])) };
 }
 
 function unpublished(): Report {
@@ -236,7 +236,9 @@ function createMtlsMismatch() {
 }
 
 function scanWithStatus(status: ServerStatus, rows = LEADER, stalledMs = 0): Report {
-  return scanSockets(rows, { asked: { server: { status, atMs: 0, consecutive: 3, stalledMs } } });
+  return scanSockets(rows, {
+    queryResults: { server: { status, atMs: 0, consecutive: 3, stalledMs } },
+  });
 }
 
 function runPods(profile: Profile, pods: Pods): Report {
@@ -274,7 +276,8 @@ const CASES: Readonly<Record<FindingCode, () => Report | Promise<Report>>> = {
     const connectionRefusal = { code: 'member-refuses-connections', reason: 'it is full' } as const;
     return scanWithStatus(createServerStatus('serving', { connectionRefusal }));
   },
-  'election-port-blocked': () => scanSockets(LEARNER, { asked: { blockedElectionPorts: [PEER] } }),
+  'election-port-blocked': () =>
+    scanSockets(LEARNER, { queryResults: { blockedElectionPorts: [PEER] } }),
   'unlisted-followers': () => scanOnce(LEADER, { ensemble: listByAddress(POD) }),
   'server-keeps-exiting': () =>
     getLastReport(
@@ -298,16 +301,18 @@ const CASES: Readonly<Record<FindingCode, () => Report | Promise<Report>>> = {
       listens('*:15001'),
       { ...listens('*:15008'), rxQueueBytes: 3 },
     ]),
-  isolated: () => scanSockets(LEARNER, { asked: peers([silent(0, 2), silent(0, 2)]) }),
+  isolated: () => scanSockets(LEARNER, { queryResults: peers([silent(0, 2), silent(0, 2)]) }),
   'partial-partition': () => getLastReport([partitionPeers()], ONE_SHOT),
   'handshake-fails': () => scanFailingHandshakes(),
   'duplicate-leader': () => getLastReport([createSecondLeaderStep()], ONE_SHOT),
   'leader-without-quorum': () =>
     scanSockets(LEADER.filter(({ local, state }) => local.port !== 2888 || state === 'listen')),
   'no-quorum': () => readCapturedReport('none-basic/two-down-12', 0),
-  'quorum-at-risk': () => scanSockets(PROXIED_LEARNER, { asked: createMtlsMismatch() }),
+  'quorum-at-risk': () => scanSockets(PROXIED_LEARNER, { queryResults: createMtlsMismatch() }),
   'mesh-path-failed': () =>
-    scanSockets([...istioSidecar(), ...LEARNER], { asked: { meshTest: { failedPeers: [PEER] } } }),
+    scanSockets([...istioSidecar(), ...LEARNER], {
+      queryResults: { meshTest: { failedPeers: [PEER] } },
+    }),
   'service-mismatch': () =>
     getLastReport([{ rows: LEARNER }], {
       ...ONE_SHOT,
@@ -336,7 +341,7 @@ const CASES: Readonly<Record<FindingCode, () => Report | Promise<Report>>> = {
   'server-status-lost': () => {
     const status = createServerStatus('unknown');
     const server = { status, atMs: 0, consecutive: 3, stalledMs: 0, wasReadable: true };
-    return scanSockets(LEADER, { asked: { server } });
+    return scanSockets(LEADER, { queryResults: { server } });
   },
   'marked-down': () => scanWithStatus(createServerStatus('serving', { isMarkedDown: true })),
   'coordinator-missing': () => scanUntilHeartbeatsEnd(20),
@@ -347,7 +352,7 @@ const CASES: Readonly<Record<FindingCode, () => Report | Promise<Report>>> = {
       [0, 300_000].map((atMs) => ({
         rows: LEADER,
         atMs,
-        asked: { ...reports, ...srvr(SERVING, atMs) },
+        queryResults: { ...reports, ...srvr(SERVING, atMs) },
       })),
     );
   },
@@ -368,10 +373,13 @@ const CASES: Readonly<Record<FindingCode, () => Report | Promise<Report>>> = {
     const peer = scanOnce(
       member(PEER, 'other'),
       { podName: PEER },
-      { podAddresses: [PEER], asked: { ...NO_QUERY_RESULTS, ...buildStatus(12) } },
+      { podAddresses: [PEER], queryResults: { ...NO_QUERY_RESULTS, ...buildStatus(12) } },
     );
     return scanSockets(LEADER, {
-      asked: { ...buildStatus(5), ...peers([silent(0, 0)], new Map([[PEER, answered(peer)]])) },
+      queryResults: {
+        ...buildStatus(5),
+        ...peers([silent(0, 0)], new Map([[PEER, answered(peer)]])),
+      },
     });
   },
   'split-brain-risk': () => {
@@ -381,7 +389,8 @@ const CASES: Readonly<Record<FindingCode, () => Report | Promise<Report>>> = {
     return ensemble.getReport(0);
   },
   'client-connection-limit': () => scanSockets([...MESHED, ...passthroughClients(60)]),
-  'cannot-join-leader': () => scanSockets(LOOKING, { asked: createSecondLeaderStep().asked ?? {} }),
+  'cannot-join-leader': () =>
+    scanSockets(LOOKING, { queryResults: createSecondLeaderStep().queryResults ?? {} }),
   'file-descriptors-exhausted': () => {
     const rows = [listens('*:2181', 1001, 51), ...LEARNER.slice(1)];
     return getLastReport(
@@ -403,11 +412,12 @@ const CASES: Readonly<Record<FindingCode, () => Report | Promise<Report>>> = {
   'peer-connecting': () =>
     scanSockets([...LOOKING, row(`${POD}:40000`, `${PEER}:3888`, 1001, { state: 'syn_sent' })]),
   'peer-missing': () => readCapturedReport('none-basic/follower-down-3s', 2),
-  'port-in-no-service': () => scanSockets(LOOPED, { asked: admin({ kind: 'catch-all' }) }),
+  'port-in-no-service': () => scanSockets(LOOPED, { queryResults: admin({ kind: 'catch-all' }) }),
   'proxy-missing-upstream': () => scanSockets(endsAtProxy()),
   'accept-queue-backlog': () => scanSockets([listens('*:2181', 1001, 3), ...LEARNER.slice(1)]),
   'unread-bytes': () => readCapturedReport('none-hung/stopped-6', 0),
-  'srvr-disagrees': () => scanSockets(LEARNER, { asked: srvr({ ...SERVING, mode: 'leader' }, 0) }),
+  'srvr-disagrees': () =>
+    scanSockets(LEARNER, { queryResults: srvr({ ...SERVING, mode: 'leader' }, 0) }),
   'member-list-mismatch': () => getLastReport([createListMismatchStep()], ONE_SHOT),
   'stale-peer-address': () =>
     scanSockets([...LEARNER, row(`${POD}:40001`, '10.96.9.9:3888', 1001, { state: 'syn_sent' })]),
@@ -422,13 +432,13 @@ const CASES: Readonly<Record<FindingCode, () => Report | Promise<Report>>> = {
   'foreign-sockets': () => scanSockets([...LEARNER, row(`${POD}:40001`, `${OTHER}:2888`, 2000)]),
   'peer-sidecars-unreachable': () =>
     scanSockets(LEARNER, {
-      asked: peers([], new Map([[PEER, { kind: 'reset', reason: 'connection reset' }]])),
+      queryResults: peers([], new Map([[PEER, { kind: 'reset', reason: 'connection reset' }]])),
     }),
   'mesh-policy-unverified': () =>
     scanSockets([...istioSidecar(), ...LEARNER], {
-      asked: denyPeerPort({ certainty: 'suspected' }),
+      queryResults: denyPeerPort({ certainty: 'suspected' }),
     }),
-  'slow-elections': () => scanSockets(PROXIED_LEARNER, { asked: createMtlsMismatch() }),
+  'slow-elections': () => scanSockets(PROXIED_LEARNER, { queryResults: createMtlsMismatch() }),
   'connection-churn': () =>
     scanSockets([
       ...LEARNER,
@@ -516,8 +526,11 @@ for (const [cause, way, remedy] of [
   ['sidecar-default-endpoint', /defaultEndpoint/, /Remove defaultEndpoint/],
 ] as const satisfies readonly (readonly [LoopbackForwardingCause, RegExp, RegExp])[]) {
   test(`Envoy's admin interface confirms loopback delivery caused by ${cause}`, () => {
-    const asked = admin(toLoopback, [cause]);
-    for (const report of [scanWithResets({ asked }), scanSockets(LOOPED, { asked })]) {
+    const queryResults = admin(toLoopback, [cause]);
+    for (const report of [
+      scanWithResets({ queryResults }),
+      scanSockets(LOOPED, { queryResults }),
+    ]) {
       const finding = report.findings.find(({ code }) => code === 'mesh-loopback-delivery');
       assert.equal(finding?.certainty, 'confirmed');
       assert.match(finding.cause, way);
@@ -532,15 +545,17 @@ test('loopback delivery is not reported if Envoy forwards to the original destin
     { kind: 'catch-all' },
   ] as const) {
     assert.ok(
-      !listCodes(scanWithResets({ asked: admin(delivery) })).includes('mesh-loopback-delivery'),
+      !listCodes(scanWithResets({ queryResults: admin(delivery) })).includes(
+        'mesh-loopback-delivery',
+      ),
     );
   }
 });
 
 test('the counters decide if Envoy gives no usable response', () => {
   const failed = { envoy: { answer: { kind: 'failed', reason: 'refused' }, atMs: 0 } } as const;
-  for (const asked of [admin({ kind: 'unknown' }), failed]) {
-    const finding = scanWithResets({ asked }).findings.find(
+  for (const queryResults of [admin({ kind: 'unknown' }), failed]) {
+    const finding = scanWithResets({ queryResults }).findings.find(
       ({ code }) => code === 'mesh-loopback-delivery',
     );
     assert.equal(finding?.certainty, 'suspected');
@@ -587,7 +602,7 @@ test('a missing upstream is suspected after 10 s and confirmed by connect failur
   const all = runScans(repeatScan(endsAtProxy(), 12), AGENT);
   const first = all.findIndex((report) => listCodes(report).includes('proxy-missing-upstream'));
   assert.equal(first, 10);
-  const { findings } = scanSockets(endsAtProxy(), { asked: admin({ kind: 'catch-all' }) });
+  const { findings } = scanSockets(endsAtProxy(), { queryResults: admin({ kind: 'catch-all' }) });
   const confirmed = findings.find(({ code }) => code === 'proxy-missing-upstream');
   assert.equal(confirmed?.certainty, 'confirmed');
   assert.ok(confirmed.evidence.includes(`proxy: 7 failed connects to ${PEER}:2888`));
@@ -604,8 +619,10 @@ test('failed test connections put a member at risk only if it cannot reach a maj
     [['zk-1'], 'mesh-path-failed', undefined],
     [['zk-1', 'zk-2'], 'quorum-at-risk', true],
   ] as const) {
-    const asked = { meshTest: { failedPeers } };
-    const { findings, quorum, ready } = scanSockets([...istioSidecar(), ...LEARNER], { asked });
+    const queryResults = { meshTest: { failedPeers } };
+    const { findings, quorum, ready } = scanSockets([...istioSidecar(), ...LEARNER], {
+      queryResults,
+    });
     assert.deepEqual([findings[0]?.code, quorum.atRisk, ready], [code, atRisk, true]);
     assert.deepEqual(quorum.meshPaths, { configuration: 'unknown', failedPeers });
   }
@@ -614,8 +631,8 @@ test('failed test connections put a member at risk only if it cannot reach a maj
 test('an unknown setting on the untested port is a suspected fault, which names its resource', () => {
   const resources = [{ kind: 'VirtualService', namespace: 'data', name: 'route' }];
   const answer = describeProxy({ isPathComplete: false, pathDigest: 'other', resources });
-  const asked = { envoy: { answer, atMs: 0 }, meshTest: { failedPeers: [] } };
-  const [first] = scanSockets(PROXIED_LEARNER, { asked }).findings;
+  const queryResults = { envoy: { answer, atMs: 0 }, meshTest: { failedPeers: [] } };
+  const [first] = scanSockets(PROXIED_LEARNER, { queryResults }).findings;
   assert.deepEqual([first?.code, first?.certainty], ['mesh-path-failed', 'suspected']);
   assert.match(first?.summary ?? '', /port 2888 .*VirtualService data\/route/);
 });
@@ -624,7 +641,7 @@ test('the first failed test connection withdraws the passed result, but raises n
   const envoy = { answer: describeProxy(), atMs: 0 };
   const [passing, failing] = [false, true].map((hasUnconfirmedFailure) =>
     scanSockets(PROXIED_LEARNER, {
-      asked: { envoy, meshTest: { failedPeers: [], hasUnconfirmedFailure } },
+      queryResults: { envoy, meshTest: { failedPeers: [], hasUnconfirmedFailure } },
     }),
   );
   assert.equal(passing?.quorum.meshPaths?.configuration, 'passed');

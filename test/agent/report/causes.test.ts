@@ -61,7 +61,7 @@ function queryPeers(...tables: (readonly Socket[])[]) {
       answered({ ...report, member: { name, addresses: [name] }, peers: others }),
     ] as const;
   });
-  return { asked: peers([silent(0, 0), silent(0, 0)], new Map(responses)) };
+  return { queryResults: peers([silent(0, 0), silent(0, 0)], new Map(responses)) };
 }
 
 function createClosedSockets(count: number, port: number): Socket[] {
@@ -259,7 +259,7 @@ test('a stuck accept queue means exhausted descriptors only while the server sti
 });
 
 function reportStatus(status: ServerStatus, atMs: number, stalledMs = 0) {
-  return { asked: { server: { status, atMs, consecutive: 3, stalledMs } } };
+  return { queryResults: { server: { status, atMs, consecutive: 3, stalledMs } } };
 }
 
 test('stalled commits stay the first finding after the member leaves the quorum, until it recovers', () => {
@@ -323,11 +323,11 @@ test('a firewall is suspected if sidecars that used to respond refuse connection
     PEERS.map((name) => [name, { kind: 'refused', reason: 'refused' } as const]),
   );
   const explain = (lastAnswerMs: number | null): string => {
-    const asked = peers(
+    const queryResults = peers(
       PEERS.map(() => silent(lastAnswerMs, 0)),
       refused,
     );
-    return getFinding(scanOnce(LOOKING, {}, { asked }), 'no-quorum').cause;
+    return getFinding(scanOnce(LOOKING, {}, { queryResults }), 'no-quorum').cause;
   };
   assert.match(explain(0), /firewall/);
   assert.doesNotMatch(explain(null), /firewall/);

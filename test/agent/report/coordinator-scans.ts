@@ -17,14 +17,14 @@ export function scanUntilHeartbeatsEnd(lastHeartbeatSecond: number): Report {
 export function scanCoordinatorAndNode(lastHeartbeatSecond: number) {
   const [own, coordinator] = [startScans(NIFI_PAIR), startScans({ ...NIFI_PAIR, podName: PEER })];
   const closed = [];
-  let asked = peers([]);
+  let queryResults = peers([]);
   for (let second = 0; second <= 60; second += 5) {
     if (second <= lastHeartbeatSecond)
       closed.push(orphan(row(`${PEER}:11443`, `${POD}:${40_000 + second}`), 'time_wait'));
     const atMs = second * 1_000;
     const report = coordinator.scan(atMs, [...NIFI_LISTENERS, ...closed], { podAddresses: [PEER] });
-    asked = peers([silent(atMs, 0)], new Map([[PEER, answered(report)]]));
-    own.scan(atMs, NIFI_LISTENERS, { asked });
+    queryResults = peers([silent(atMs, 0)], new Map([[PEER, answered(report)]]));
+    own.scan(atMs, NIFI_LISTENERS, { queryResults });
   }
-  return { own: own.last().report, asked };
+  return { own: own.last().report, queryResults };
 }

@@ -22,26 +22,28 @@ test("a timeout of NiFi's status request is no hang", async (t) => {
 
 test('such a timeout makes a node unready only if it accepts no other connections either', () => {
   const status = createServerStatus('unknown', { isAwaitingPeer: true });
-  const asked = { server: { status, atMs: 0, consecutive: 9, stalledMs: 0, wasReadable: true } };
-  const waiting = getLastReport(repeatScan(NIFI_LISTENERS, 30, { asked }), NIFI_PAIR);
+  const queryResults = {
+    server: { status, atMs: 0, consecutive: 9, stalledMs: 0, wasReadable: true },
+  };
+  const waiting = getLastReport(repeatScan(NIFI_LISTENERS, 30, { queryResults }), NIFI_PAIR);
   assert.deepEqual([listCodes(waiting), waiting.ready], [['coordinator-missing'], true]);
   assert.equal(waiting.quorum.evidence, 'none');
   const stuck = [listens('*:8443', undefined, 3), listens('*:11443')];
-  const hung = getLastReport(repeatScan(stuck, 30, { asked }), NIFI_PAIR);
+  const hung = getLastReport(repeatScan(stuck, 30, { queryResults }), NIFI_PAIR);
   assert.deepEqual([listCodes(hung)[0], hung.ready], ['server-unresponsive', false]);
 });
 
 test('an isolated node stays unready until DNS shows that its peer was removed', () => {
   const steps = [{ rows: NIFI_LISTENERS }, { rows: NIFI_LISTENERS, atMs: 600_000 }];
   const ensemble = listByName('pod', '10.96.6.11');
-  const asked = peers([silent(0, 300)]);
+  const queryResults = peers([silent(0, 300)]);
   const scan = (answer: ReturnType<typeof published>) => {
     const names = new Map([
       ['pod', published(0, '10.96.8.10')],
       ['10.96.6.11', answer],
     ]);
     return getLastReport(
-      steps.map((step) => ({ ...step, asked, names })),
+      steps.map((step) => ({ ...step, queryResults, names })),
       { ...NIFI_PAIR, ensemble },
     );
   };

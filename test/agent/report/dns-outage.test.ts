@@ -55,7 +55,7 @@ function startMember({ peerNames = PEER_NAMES, portTestMs = 0, isCacheStale = fa
     clock,
     report: () => scans.last().report,
     onReport: (listener) => listeners.push(listener),
-    asked: () => NO_QUERY_RESULTS,
+    getQueryResults: () => NO_QUERY_RESULTS,
     queries: { server: false, peers: false },
     profile: zookeeper,
     hasMembersFile: true,
@@ -84,23 +84,29 @@ function startMember({ peerNames = PEER_NAMES, portTestMs = 0, isCacheStale = fa
   });
   let rows: readonly Socket[] = LEADER;
 
-  async function passSecond(asked: Partial<QueryResults> = {}): Promise<Report> {
+  async function passSecond(queryResults: Partial<QueryResults> = {}): Promise<Report> {
     nowMs += 1_000;
     const due = timers.filter(({ atMs }) => atMs <= nowMs);
     timers = timers.filter((timer) => !due.includes(timer));
     for (const { work } of due) work();
     void poller.poll([...ZONE.keys()], rows !== LEADER, false);
     await settle();
-    const report = scans.scan(nowMs, rows, { names: poller.answers(), asked });
+    const report = scans.scan(nowMs, rows, { names: poller.answers(), queryResults });
     for (const listener of listeners) listener(report);
     return report;
   }
 
   return {
-    async run(seconds: number, nextDns: Dns, nextRows = rows, asked = {}): Promise<Report[]> {
+    async run(
+      seconds: number,
+      nextDns: Dns,
+      nextRows = rows,
+      queryResults = {},
+    ): Promise<Report[]> {
       [dns, rows] = [nextDns, nextRows];
       const reports = [];
-      for (let second = 0; second < seconds; second += 1) reports.push(await passSecond(asked));
+      for (let second = 0; second < seconds; second += 1)
+        reports.push(await passSecond(queryResults));
       return reports;
     },
     /** Asks whether the server may stop, and lets time pass until the answer arrives. */

@@ -28,8 +28,8 @@ async function evaluateCapture(
   return Promise.all(
     moment.members.map(async (member) => {
       const isAsked = t !== null && member.listeners !== undefined;
-      const asked = isAsked ? await queryCapturedEnvoy(t, member, excluded) : {};
-      const seen = { asked, podAddresses: [member.address], ...NO_COUNTERS };
+      const queryResults = isAsked ? await queryCapturedEnvoy(t, member, excluded) : {};
+      const seen = { queryResults, podAddresses: [member.address], ...NO_COUNTERS };
       return [member, scanOnce(parseCapturedTable(member), { ensemble }, seen)] as const;
     }),
   );
@@ -128,9 +128,9 @@ test('without responses from the proxies, the mesh is suspected before the peers
 });
 
 test('the mesh is not blamed for stopped or partitioned members', async (t) => {
-  for (const asked of [null, t]) {
+  for (const queryResults of [null, t]) {
     for (const situation of ['two-servers-down', 'one-member-cut-off']) {
-      for (const [, report] of await evaluateCapture(situation, asked)) {
+      for (const [, report] of await evaluateCapture(situation, queryResults)) {
         assert.ok(!listCodes(report).some((code) => /^mesh-|^quorum-at-risk/.test(code)));
       }
     }
@@ -155,8 +155,8 @@ test('the member without a sidecar is named with --ask peers', async (t) => {
   const [member] = leader;
   const [{ address }, report] = bare;
   const others = peers([silent(0, 0)], new Map([[address, answered(report)]]));
-  const asked = { ...(await queryCapturedEnvoy(t, member)), ...others };
-  const seen = { asked, podAddresses: [member.address], ...NO_COUNTERS };
+  const queryResults = { ...(await queryCapturedEnvoy(t, member)), ...others };
+  const seen = { queryResults, podAddresses: [member.address], ...NO_COUNTERS };
   const ensemble = listByAddress(member.address, follower[0].address, address);
   const result = scanOnce(parseCapturedTable(member), { ensemble }, seen);
   assert.match(
@@ -184,7 +184,8 @@ for (const situation of ['starting', 'electing', 'after-cut-healed']) {
   for (const [variant, { mesh, attemptFails, outRsts, ...more }] of Object.entries(SCAN_VARIANTS)) {
     test(`no scan blames the mesh or the network: ${situation}, by ${variant}`, async (t) => {
       const [proxy] = readIstioCaptures('healthy-strict')[0]?.members ?? [];
-      const asked = 'asks' in more && proxy !== undefined ? await queryCapturedEnvoy(t, proxy) : {};
+      const queryResults =
+        'asks' in more && proxy !== undefined ? await queryCapturedEnvoy(t, proxy) : {};
       const moments = readIstioCaptures(situation);
       const ensemble = listByAddress(
         ...(moments.at(-1)?.members ?? []).map(({ address }) => address),
@@ -198,7 +199,7 @@ for (const situation of ['starting', 'electing', 'after-cut-healed']) {
           // The startup grace period applies only if the sidecar has seen the server start.
           if (!runs.has(member.name) && situation === 'starting') scans.scan(atMs - 1, []);
           runs.set(member.name, scans);
-          const seen = { asked, podAddresses: [member.address], counters: known };
+          const seen = { queryResults, podAddresses: [member.address], counters: known };
           const report = scans.scan(atMs, parseCapturedTable(member), seen);
           const blamed = listProblems(report).filter((code) => !STATES.includes(code));
           assert.deepEqual(blamed, [], `${member.name} at ${atMs}`);

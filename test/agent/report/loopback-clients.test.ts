@@ -32,7 +32,7 @@ function scan(
     consecutive: 1,
     stalledMs: 0,
   };
-  const report = scanOnce(rows, { profile }, { asked: { server } });
+  const report = scanOnce(rows, { profile }, { queryResults: { server } });
   return { severity: getFinding(report, 'client-port-loopback').severity, ...report.quorum };
 }
 

@@ -23,22 +23,24 @@ function scanWithResets(step: Partial<Step> = {}): Report {
 
 test('the remedy names the Sidecar resource that Envoy reports', () => {
   const sidecar = { namespace: 'lab', name: 'zk' };
-  const asked = admin(toLoopback, ['sidecar-default-endpoint'], { sidecar });
-  const finding = findLoopbackFinding(scanWithResets({ asked }));
+  const queryResults = admin(toLoopback, ['sidecar-default-endpoint'], { sidecar });
+  const finding = findLoopbackFinding(scanWithResets({ queryResults }));
   assert.match(finding?.cause ?? '', /ingress of Sidecar zk in namespace lab/);
   assert.match(finding?.remedy ?? '', /defaultEndpoint from Sidecar lab\/zk/);
 });
 
 test('confirmation needs the counters if Envoy does not report excluded ports', () => {
-  const asked = admin(toLoopback, [], { redirection: 'not-told' });
-  assert.equal(findLoopbackFinding(scanWithResets({ asked }))?.certainty, 'confirmed');
-  assert.equal(findLoopbackFinding(scanSockets(LOOPED, { asked }))?.certainty, 'suspected');
+  const queryResults = admin(toLoopback, [], { redirection: 'not-told' });
+  assert.equal(findLoopbackFinding(scanWithResets({ queryResults }))?.certainty, 'confirmed');
+  assert.equal(findLoopbackFinding(scanSockets(LOOPED, { queryResults }))?.certainty, 'suspected');
 });
 
 test('a connection that bypasses the proxy lowers the certainty', () => {
-  const asked = admin(toLoopback);
+  const queryResults = admin(toLoopback);
   const rows = [...LOOPED, row(`${POD}:3888`, `${PEER}:41000`)];
-  const finding = findLoopbackFinding(scanSockets(rows, { asked, counters: counters(FAILING) }));
+  const finding = findLoopbackFinding(
+    scanSockets(rows, { queryResults, counters: counters(FAILING) }),
+  );
   assert.equal(finding?.certainty, 'suspected');
   assert.ok(finding.evidence.some((text) => text.includes(`${PEER}:41000`)));
 });
@@ -59,18 +61,21 @@ test('excluded ports are never reported as delivered to loopback', () => {
       [3888, past],
     ]),
   ]) {
-    const asked = createEnvoyEvidence(ports);
-    for (const report of [scanWithResets({ asked }), scanSockets(LOOPED, { asked })]) {
+    const queryResults = createEnvoyEvidence(ports);
+    for (const report of [
+      scanWithResets({ queryResults }),
+      scanSockets(LOOPED, { queryResults }),
+    ]) {
       assert.equal(findLoopbackFinding(report), undefined);
     }
   }
 });
 
 test('loopback delivery is not a fault if the server listens on loopback', () => {
-  const asked = admin({ kind: 'loopback', address: '127.0.0.1', port: 13_888 });
+  const queryResults = admin({ kind: 'loopback', address: '127.0.0.1', port: 13_888 });
   const rows = [...LOOPED, listens('127.0.0.1:13888')];
-  assert.equal(findLoopbackFinding(scanSockets(rows, { asked })), undefined);
-  assert.equal(findLoopbackFinding(scanSockets(LOOPED, { asked }))?.certainty, 'confirmed');
+  assert.equal(findLoopbackFinding(scanSockets(rows, { queryResults })), undefined);
+  assert.equal(findLoopbackFinding(scanSockets(LOOPED, { queryResults }))?.certainty, 'confirmed');
 });
 
 const PASSTHROUGH = [
@@ -82,14 +87,14 @@ const FOLLOWING = [...LOOPED, ...TO_LEADER, ...PASSTHROUGH];
 const toPod = { kind: 'original-destination', source: '127.0.0.6' } as const;
 
 test("the proxy's configuration outranks old sockets and earlier scans", () => {
-  const asked = admin(toLoopback, ['sidecar-default-endpoint']);
+  const queryResults = admin(toLoopback, ['sidecar-default-endpoint']);
   const before = [
-    ...repeatScan(FOLLOWING, 5, { asked: admin(toPod) }),
-    { rows: FOLLOWING, asked, atMs: 6_000 },
+    ...repeatScan(FOLLOWING, 5, { queryResults: admin(toPod) }),
+    { rows: FOLLOWING, queryResults, atMs: 6_000 },
   ];
   const risk = getFinding(getLastReport(before), 'quorum-at-risk');
   for (const rows of [LOOPED, [...LOOPED, ...PASSTHROUGH]]) {
-    const report = getLastReport([...before, { rows, asked, atMs: 7_000 }]);
+    const report = getLastReport([...before, { rows, queryResults, atMs: 7_000 }]);
     assert.equal(report.findings[0]?.code, 'mesh-loopback-delivery');
     assert.equal(report.findings[0].remedy, risk.remedy);
     assert.equal(report.mesh.inbound, 'loopback');
@@ -98,8 +103,12 @@ test("the proxy's configuration outranks old sockets and earlier scans", () => {
 
 test("the proxy's configuration clears the finding while the counters still rise", () => {
   const report = getLastReport([
-    { rows: LOOPED, asked: admin(toLoopback), counters: counters(FAILING) },
-    { rows: LOOPED, asked: admin(toPod), counters: counters({ attemptFails: 90, outRsts: 120 }) },
+    { rows: LOOPED, queryResults: admin(toLoopback), counters: counters(FAILING) },
+    {
+      rows: LOOPED,
+      queryResults: admin(toPod),
+      counters: counters({ attemptFails: 90, outRsts: 120 }),
+    },
   ]);
   assert.equal(findLoopbackFinding(report), undefined);
 });
@@ -107,8 +116,8 @@ test("the proxy's configuration clears the finding while the counters still rise
 test("a member that does not lead reports loopback delivery of the leader's port", () => {
   const delivery = { ...toLoopback, port: 2888 };
   const port = { ...DEFAULT_ENVOY_PORT, causes: [], sidecar: null, delivery };
-  const asked = createEnvoyEvidence(new Map([[2888, { ...port, mtls: 'strict' }]]));
-  assert.equal(findLoopbackFinding(scanSockets(LOOPED, { asked }))?.certainty, 'confirmed');
+  const queryResults = createEnvoyEvidence(new Map([[2888, { ...port, mtls: 'strict' }]]));
+  assert.equal(findLoopbackFinding(scanSockets(LOOPED, { queryResults }))?.certainty, 'confirmed');
 });
 
 test("without the proxy's configuration, failing connections outrank remembered passthrough", () => {
@@ -150,7 +159,7 @@ test('resets that failed connection attempts do not account for are not loopback
 });
 
 test('an outage keeps the hint about the mesh if the configuration shows no known fault', () => {
-  const report = scanSockets(LOOPED, { asked: admin(toPod) });
+  const report = scanSockets(LOOPED, { queryResults: admin(toPod) });
   assert.match(getFinding(report, 'no-quorum').cause, /service mesh/);
 });
 

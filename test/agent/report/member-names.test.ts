@@ -35,14 +35,19 @@ function startMember(settings: Partial<EvaluationSettings> = {}) {
     ...settings,
   });
   let nowMs = 0;
-  return (seconds: number, rows: readonly Socket[], lookups: Lookups, asked = {}): Report => {
+  return (
+    seconds: number,
+    rows: readonly Socket[],
+    lookups: Lookups,
+    queryResults = {},
+  ): Report => {
     for (let second = 0; second < seconds; second += 1, nowMs += 1_000) {
       const names = new Map([
         [NAMES[0], answer(lookups[0], POD, nowMs)],
         [NAMES[1], answer(lookups[1], PEERS[0], nowMs)],
         [NAMES[2], answer(lookups[2], PEERS[1], nowMs)],
       ]);
-      scans.scan(nowMs, rows, { names, asked });
+      scans.scan(nowMs, rows, { names, queryResults });
     }
     return scans.last().report;
   };
@@ -110,11 +115,13 @@ test('a deleted Service does not count as deleted pods', () => {
 test('a leader whose followers were deleted is unready without being called isolated', () => {
   const history = new Map(NAMES.slice(1).map((name) => [name, silent(9_000, 3)]));
   const answers = new Map<string, PeerResponse>();
-  const asked = { peers: { answer: { answers, history, reportTimings: new Map() }, atMs: 0 } };
+  const queryResults = {
+    peers: { answer: { answers, history, reportTimings: new Map() }, atMs: 0 },
+  };
   const [deleted, partitioned] = [SCALED_DOWN, INTACT].map((lookups) => {
     const run = startMember();
     run(10, LEADING, INTACT);
-    const report = run(5, LEADING, lookups, asked);
+    const report = run(5, LEADING, lookups, queryResults);
     assert.deepEqual([report.ready, getCheckStatus(report, 'majority')], [false, 'fail']);
     return getFirst(report)?.code;
   });

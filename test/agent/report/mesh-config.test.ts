@@ -23,8 +23,8 @@ const scanSockets = (rows: readonly Socket[], step: Partial<Step> = {}): Report 
 const LOOPED = [...istioSidecar(), ...LOOKING];
 
 test('a peer port that falls to a STRICT catch-all is in no Service, unless a Sidecar has an ingress', () => {
-  const asked = admin({ kind: 'catch-all' });
-  const finding = scanSockets(LOOPED, { asked }).findings.find(
+  const queryResults = admin({ kind: 'catch-all' });
+  const finding = scanSockets(LOOPED, { queryResults }).findings.find(
     ({ code }) => code === 'port-in-no-service',
   );
   assert.equal(finding?.certainty, 'suspected');
@@ -34,20 +34,22 @@ test('a peer port that falls to a STRICT catch-all is in no Service, unless a Si
   for (const [rows, other] of [
     [LOOPED, admin({ kind: 'catch-all' }, [], { sidecar })],
     [LOOPED, admin({ kind: 'original-destination', source: '127.0.0.6' })],
-    [[...istioSidecar(), ...LEARNER], asked],
+    [[...istioSidecar(), ...LEARNER], queryResults],
   ] as const) {
-    assert.ok(!listCodes(scanSockets(rows, { asked: other })).includes('port-in-no-service'));
+    assert.ok(
+      !listCodes(scanSockets(rows, { queryResults: other })).includes('port-in-no-service'),
+    );
   }
 });
 
 test('a port with a working peer connection is not reported as missing from the Service', () => {
-  const asked = admin({ kind: 'catch-all' });
+  const queryResults = admin({ kind: 'catch-all' });
   const rows = [
     ...LOOPED,
     row(`${POD}:3888`, '127.0.0.6:40000'),
     row('127.0.0.6:40000', `${POD}:3888`, PROXY),
   ];
-  const finding = scanSockets(rows, { asked }).findings.find(
+  const finding = scanSockets(rows, { queryResults }).findings.find(
     ({ code }) => code === 'port-in-no-service',
   );
   assert.match(finding?.summary ?? '', /peer port 2888,/);
@@ -62,14 +64,14 @@ test('the remedy for an older Istio is to exclude the port', () => {
     sidecar: null,
     triesAgain: false,
   };
-  const asked = createEnvoyEvidence(new Map([[2888, late]]));
-  const { remedy } = getFinding(scanSockets(PROXIED_LEARNER, { asked }), 'slow-elections');
+  const queryResults = createEnvoyEvidence(new Map([[2888, late]]));
+  const { remedy } = getFinding(scanSockets(PROXIED_LEARNER, { queryResults }), 'slow-elections');
   assert.match(remedy, /add 2888 to .*excludeInboundPorts.*STRICT/);
 });
 
 async function askRecordedProxy(...recording: Parameters<typeof queryRecordedPath>) {
   const { answer } = await queryRecordedPath(...recording);
-  return { asked: { envoy: { answer, atMs: 0 } } };
+  return { queryResults: { envoy: { answer, atMs: 0 } } };
 }
 
 for (const [recording, mode, cause, certainty] of [
@@ -134,16 +136,19 @@ test('the remedy for a port without mutual TLS names only a DestinationRule that
       mtls: 'disable',
       sending: { kind: 'tls', rule },
     };
-    const asked = createEnvoyEvidence(new Map([[2888, port]]));
-    assert.match(getFinding(scanSockets(LOOPED, { asked }), 'mesh-refuses-peers').remedy, remedy);
+    const queryResults = createEnvoyEvidence(new Map([[2888, port]]));
+    assert.match(
+      getFinding(scanSockets(LOOPED, { queryResults }), 'mesh-refuses-peers').remedy,
+      remedy,
+    );
   }
 });
 
 test('an HTTP port of members that may use HTTP is a note until an outage lasts', () => {
-  const asked = createEnvoyEvidence(new Map([[2380, { ...STRICT_PORT, protocol: 'http' }]]));
+  const queryResults = createEnvoyEvidence(new Map([[2380, { ...STRICT_PORT, protocol: 'http' }]]));
   const rows = [...istioSidecar(), listens('*:2379'), listens('*:2380')];
   const scanFor = (seconds: number) =>
-    getLastReport(repeatScan(rows, seconds, { asked }), { profile: etcd });
+    getLastReport(repeatScan(rows, seconds, { queryResults }), { profile: etcd });
   assert.deepEqual(
     listCodes(scanFor(2)).filter((code) => /^mesh-|at-risk/.test(code)),
     ['mesh-policy-unverified'],

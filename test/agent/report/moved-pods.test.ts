@@ -33,7 +33,7 @@ function startMember(profile: Profile = redisCluster) {
       const { rows = [], status } = phase(second);
       return scans.scan(atMs, [...listeners, ...rows], {
         names: new Map(NAMES.map((name, at) => [name, published(atMs, ADDRESSES[at] ?? '')])),
-        asked: { server: status ? { status, atMs, consecutive: 3, stalledMs: 0 } : null },
+        queryResults: { server: status ? { status, atMs, consecutive: 3, stalledMs: 0 } : null },
       });
     });
 }

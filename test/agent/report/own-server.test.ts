@@ -25,7 +25,7 @@ function startMember(settings: Partial<EvaluationSettings>) {
   return (seconds: number, rows: readonly Socket[], status?: ServerStatus): Report => {
     for (let second = 0; second < seconds; second += 1, nowMs += 1_000) {
       server = status ? recordServerStatus(server, status, nowMs) : null;
-      scans.scan(nowMs, rows, { asked: { server } });
+      scans.scan(nowMs, rows, { queryResults: { server } });
     }
     return scans.last().report;
   };
@@ -131,7 +131,7 @@ test('a leader on another quorum port is not taken for an election', () => {
   ];
   const scans = startScans({ sidecarPorts: [4888] });
   for (let nowMs = 0; nowMs < 30_000; nowMs += 1_000)
-    scans.scan(nowMs, rows, { asked: srvr({ ...SERVING_SRVR, mode: 'leader' }, nowMs) });
+    scans.scan(nowMs, rows, { queryResults: srvr({ ...SERVING_SRVR, mode: 'leader' }, nowMs) });
   assert.match(scans.last().report.readiness.reason, /^srvr-disagrees: .*12888.*--ports/);
 });
 

@@ -70,7 +70,7 @@ function getRemedy(report: Report): string {
 
 function withResponses(...responses: PeerResponse[]): ObservationOverrides {
   const answers = new Map(responses.map((response, index) => [PEERS[index] ?? '', response]));
-  return { asked: peers([silent(0, 0), silent(0, 0)], answers) };
+  return { queryResults: peers([silent(0, 0), silent(0, 0)], answers) };
 }
 
 function reportOf(name: string, rows: readonly Socket[]): PeerResponse {

@@ -12,14 +12,14 @@ const CODE = 'peer-sidecars-unreachable';
 const RESET: PeerResponse = { kind: 'reset', reason: 'connection reset' };
 
 function scanFor(seconds: number, rows: readonly Socket[], other: PeerResponse = RESET) {
-  const asked = peers(
+  const queryResults = peers(
     [],
     new Map([
       [PEER, RESET],
       [OTHER, other],
     ]),
   );
-  return getLastReport(repeatScan(rows, seconds, { asked }));
+  return getLastReport(repeatScan(rows, seconds, { queryResults }));
 }
 
 test('sidecars that never answer are reported without affecting readiness', () => {

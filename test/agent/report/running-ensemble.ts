@@ -35,7 +35,7 @@ export interface PodState {
   /** Replaces the sockets of a member that is connected to all running peers. */
   readonly rows?: readonly Socket[];
   readonly moreRows?: readonly Socket[];
-  readonly asked?: Partial<QueryResults>;
+  readonly queryResults?: Partial<QueryResults>;
   readonly hasNoSidecar?: boolean;
 }
 
@@ -92,7 +92,7 @@ export function startEnsemble(
     }).toSpliced(self, 1);
     const { status, stalledMs = 0 } = pod;
     const server = status ? { status, atMs: nowMs, consecutive: 3, stalledMs } : null;
-    return { ...NO_QUERY_RESULTS, ...peers([], new Map(answers)), server, ...pod.asked };
+    return { ...NO_QUERY_RESULTS, ...peers([], new Map(answers)), server, ...pod.queryResults };
   }
 
   const getReport = (index: number): Report => reports[index] ?? assert.fail('no report');
@@ -104,25 +104,25 @@ export function startEnsemble(
       for (let second = 0; second < seconds; second += 1, nowMs += 1_000)
         reports = pods.map((pod, self) => {
           if (pod === null || pod.hasNoSidecar) return null;
-          const asked = ask(pod, self);
-          queries[self] = asked;
+          const queryResults = ask(pod, self);
+          queries[self] = queryResults;
           const rows = [...(pod.rows ?? listSockets(profile, pods, self)), ...(pod.moreRows ?? [])];
           const podAddresses = [ADDRESSES[self] ?? ''];
-          return scans[self]?.scan(nowMs, rows, { asked, podAddresses }) ?? null;
+          return scans[self]?.scan(nowMs, rows, { queryResults, podAddresses }) ?? null;
         });
       const running = reports.filter((report) => report !== null);
       for (const report of running) reportSchema.parse(report);
       return running;
     },
     decideStop(self: number, closedElectionPorts: readonly string[] = []) {
-      const [own, asked = NO_QUERY_RESULTS] = [getReport(self), queries[self]];
-      const answers = asked.peers?.answer.answers ?? null;
+      const [own, queryResults = NO_QUERY_RESULTS] = [getReport(self), queries[self]];
+      const answers = queryResults.peers?.answer.answers ?? null;
       const view = buildEnsembleView({ own, answers, profile, observers: new Set() });
       const reported = computeClusterQuorumState(view, profile.quorum);
       const ports = ADDRESSES.map((name) => [name, !closedElectionPorts.includes(name)] as const);
       const evidence = collectStopEvidence(
         { view, reported, own, profile, hasMembersFile: true },
-        asked,
+        queryResults,
         {
           clientData: 'present',
           rejoined: [],

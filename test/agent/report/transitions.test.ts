@@ -109,7 +109,7 @@ test('a default status request without a login does not degrade a healthy member
     [true, 'healthy'],
     [false, 'degraded'],
   ] as const) {
-    const report = scanOnce(LEADER, { isStatusOptional }, { asked: { server } });
+    const report = scanOnce(LEADER, { isStatusOptional }, { queryResults: { server } });
     assert.equal(report.verdict, verdict);
     assert.ok(listCodes(report).includes('server-login-rejected'));
   }

@@ -62,7 +62,7 @@ function watchRedis(connected: number, answer = FAILED, hasServerList = false) {
   const status = createServerStatus('serving', { members });
   const steps = repeatScan(rows, 90, { names }).map((step): Step => {
     const server = { status, atMs: step.atMs ?? 0, consecutive: 9, stalledMs: 0 };
-    return hasServerList ? { ...step, asked: { server } } : step;
+    return hasServerList ? { ...step, queryResults: { server } } : step;
   });
   return getLastReport(steps, { profile: redisCluster, ensemble });
 }

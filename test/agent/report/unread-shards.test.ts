@@ -29,7 +29,7 @@ function watch(peerCount: number, state: ServerState, profile = redisCluster) {
   ];
   for (let atMs = 0; atMs <= 60_000; atMs += 1_000) {
     const server = { status: createServerStatus(state), atMs, consecutive: 9, stalledMs: 0 };
-    scans.scan(atMs, rows, { podAddresses: [LOCAL], asked: { server } });
+    scans.scan(atMs, rows, { podAddresses: [LOCAL], queryResults: { server } });
   }
   return scans.last().report;
 }
@@ -84,7 +84,7 @@ function watchSentinel(dataServerCount: number, state: ServerState, hasRedis = t
   for (let atMs = 0; atMs <= 20_000; atMs += 1_000)
     scans.scan(atMs, rows, {
       podAddresses: [LOCAL],
-      asked: { server: { status, atMs, consecutive: 9, stalledMs: 0 } },
+      queryResults: { server: { status, atMs, consecutive: 9, stalledMs: 0 } },
     });
   return scans.last().report;
 }

@@ -62,7 +62,7 @@ for (const [state, pods, primaries] of [
 }
 
 test('a master of one of several groups names its group even without the reports of its peers', () => {
-  const pods = [OF_A, OF_B, OF_B].map((pod) => ({ ...pod, asked: { peers: null } }));
+  const pods = [OF_A, OF_B, OF_B].map((pod) => ({ ...pod, queryResults: { peers: null } }));
   const reports = startEnsemble(redisSentinel).run(2, pods);
   assert.equal(countPrimaries(reports), 0);
   assert.deepEqual(

@@ -63,7 +63,7 @@ function askHold(profile: Profile, scans: Scans, status?: ServerStatus) {
     profile,
     report,
     onReport: (listener) => listeners.push(listener),
-    asked: () => ({
+    getQueryResults: () => ({
       ...NO_QUERY_RESULTS,
       server: status ? recordServerStatus(null, status, nowMs) : null,
     }),

@@ -47,7 +47,7 @@ export async function loadState(
         `${CAPTURES}/zookeeper/${capture}/${at}`,
         address,
         { ensemble: listByName(...MEMBERS), podName: `zk-${at}` },
-        { names, at: NOW, asked: { envoy } },
+        { names, at: NOW, queryResults: { envoy } },
       ),
     ),
   );

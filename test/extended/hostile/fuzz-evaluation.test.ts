@@ -149,15 +149,24 @@ async function fuzzScans(profile: Profile, runs: number, check: (campaign: Campa
       const scans = startScans({ ...given, profile });
       let nowMs = 100_000;
       const names = new Map<string, DnsAnswer>();
-      for (const { rows, afterMs, name, answer, peer, timeouts, knowsPod, ...asked } of steps) {
+      for (const {
+        rows,
+        afterMs,
+        name,
+        answer,
+        peer,
+        timeouts,
+        knowsPod,
+        ...queryResults
+      } of steps) {
         nowMs += afterMs;
         names.set(name, { ...answer, atMs: nowMs });
         const answers = new Map(peer === null ? [] : [[PEER_NAMES[0], peer]]);
         const report = scans.scan(nowMs, rows, {
           names: new Map(names),
           podAddresses: knowsPod ? [POD] : null,
-          asked: {
-            ...(asked.srvr === null ? {} : srvr(asked.srvr, nowMs - 500)),
+          queryResults: {
+            ...(queryResults.srvr === null ? {} : srvr(queryResults.srvr, nowMs - 500)),
             ...peers([silent(nowMs - 2_000, timeouts), silent(null, timeouts)], answers),
           },
         });

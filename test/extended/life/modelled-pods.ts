@@ -145,7 +145,7 @@ async function startSidecar(profile: Profile, system: Row, argv: readonly string
       const status = isAsked ? describeStatus(profile, system, scene, self) : null;
       server = status && recordServerStatus(server, status, nowMs);
       const names = resolveNames(scene, nowMs);
-      const overrides = { nowMs, names, podAddresses: [address], asked: { server } };
+      const overrides = { nowMs, names, podAddresses: [address], queryResults: { server } };
       const table = buildTable(rows, MAX_ROWS, settings.profile);
       const scanned = addTraffic(table, nowMs);
       const observation = observe(scanned, overrides, settings.profile);

@@ -40,7 +40,7 @@ export interface LeaderPortTest {
 }
 
 export function createLeaderPortTest(dependencies: LeaderPortTestDependencies): LeaderPortTest {
-  const { clock, report, asked } = dependencies;
+  const { clock, report, getQueryResults } = dependencies;
   let consideredMs = Number.NEGATIVE_INFINITY;
   let latest: { readonly leader: string; readonly atMs: number; readonly failures: number } | null =
     null;
@@ -50,7 +50,7 @@ export function createLeaderPortTest(dependencies: LeaderPortTestDependencies): 
   const isAmbient = (): boolean => report().mesh.kind === 'istio-ambient';
 
   function listPeerPaths(): NonNullable<MemberReport['meshPaths']>[] {
-    return [...(asked().peers?.answer.answers.values() ?? [])].flatMap((response) =>
+    return [...(getQueryResults().peers?.answer.answers.values() ?? [])].flatMap((response) =>
       response.kind === 'answered' ? (response.report.meshPaths ?? []) : [],
     );
   }
@@ -91,7 +91,7 @@ export function createLeaderPortTest(dependencies: LeaderPortTestDependencies): 
     const leader = findLeader();
     const before = latest?.leader === leader?.name ? latest : null;
     if (leader === undefined || (before && clock() - before.atMs < MIN_TEST_INTERVAL_MS)) return;
-    const holdMs = chooseHoldMs(asked(), leader.name);
+    const holdMs = chooseHoldMs(getQueryResults(), leader.name);
     const states = await Promise.all(
       leader.addresses.map((address) => dependencies.probePort(address, holdMs)),
     );

@@ -16,7 +16,7 @@ const MIN_FAILURES = 3;
 export interface MeshTestDependencies {
   readonly clock: () => number;
   readonly report: () => Report;
-  readonly asked: () => QueryResults;
+  readonly getQueryResults: () => QueryResults;
   readonly electionCheck: ElectionPortCheck;
   /** Called if the result has changed. It is null if the paths cannot be tested. */
   readonly onResult: (result: MeshTestResult | null) => void;
@@ -24,7 +24,7 @@ export interface MeshTestDependencies {
 
 /** Returns a function that tests the paths if that is due, and resolves to the delay before its next call. */
 export function createMeshTestPoller(dependencies: MeshTestDependencies): () => Promise<number> {
-  const { clock, report, asked, electionCheck, onResult } = dependencies;
+  const { clock, report, getQueryResults, electionCheck, onResult } = dependencies;
   let failures: ReadonlyMap<string, number> = new Map();
   let testedMs = Number.NEGATIVE_INFINITY;
   let testedConfiguration = '';
@@ -34,7 +34,7 @@ export function createMeshTestPoller(dependencies: MeshTestDependencies): () => 
 
   /** An election that outlasts the limit is stuck, and a test may show why. */
   function isElectionInProgress(own: Report): boolean {
-    const isLooking = [...(asked().peers?.answer.answers.values() ?? [])].some(
+    const isLooking = [...(getQueryResults().peers?.answer.answers.values() ?? [])].some(
       (response) => response.kind === 'answered' && response.report.role === 'looking',
     );
     const isInQuorum = own.inQuorum === true;
@@ -47,7 +47,7 @@ export function createMeshTestPoller(dependencies: MeshTestDependencies): () => 
 
   /** A failed test says something about the path only if the peer's server would have accepted it. */
   function shouldAccept(name: string): boolean {
-    const response = asked().peers?.answer.answers.get(name);
+    const response = getQueryResults().peers?.answer.answers.get(name);
     if (response?.kind !== 'answered') {
       // The fault can cut off the peer's sidecar too.
       const isLinked = report().peers.some((one) => one.name === name && one.status === 'linked');
@@ -92,7 +92,7 @@ export function createMeshTestPoller(dependencies: MeshTestDependencies): () => 
     // shares its wake-up with the socket poll (`aligned-timers.ts`).
     const isNeeded = own.mesh.kind !== 'none' || failures.size > 0 || listFailedPeers().length > 0;
     if (!isNeeded || isElectionInProgress(own)) return MIN_TEST_INTERVAL_MS;
-    const configuration = fingerprintConfiguration(asked());
+    const configuration = fingerprintConfiguration(getQueryResults());
     if (isDue(configuration)) await testPaths();
     testedConfiguration = configuration;
     return MIN_TEST_INTERVAL_MS;

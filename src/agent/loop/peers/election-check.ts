@@ -28,7 +28,7 @@ export interface ElectionCheckDependencies {
   /** A monotonic clock in milliseconds. */
   readonly clock: () => number;
   readonly report: () => Report;
-  readonly asked: () => QueryResults;
+  readonly getQueryResults: () => QueryResults;
   readonly listOtherMembers: () => readonly QueryableMember[];
   /** Tests the election port at this address. The connection must stay open for `holdMs`. */
   readonly probePort: (address: Address, holdMs: number) => Promise<PortState>;
@@ -51,7 +51,7 @@ export interface ElectionPortCheck {
 export function createElectionPortCheck({
   clock,
   report,
-  asked,
+  getQueryResults,
   listOtherMembers,
   probePort,
 }: ElectionCheckDependencies): ElectionPortCheck {
@@ -75,7 +75,10 @@ export function createElectionPortCheck({
         name,
         states: await Promise.all(
           addresses.map((one) =>
-            probePort(one, report().mesh.kind === 'none' ? 0 : chooseHoldMs(asked(), name)),
+            probePort(
+              one,
+              report().mesh.kind === 'none' ? 0 : chooseHoldMs(getQueryResults(), name),
+            ),
           ),
         ),
       })),

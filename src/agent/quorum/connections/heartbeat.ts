@@ -202,7 +202,7 @@ export function getHeartbeatSettings({
   // (`hub`).
   const given =
     ensemble.kind === 'members' && profile.quorum.kind === 'hub' ? ensemble.heartbeat : undefined;
-  const reportedMs = observation.asked.server?.status.heartbeatMs;
+  const reportedMs = observation.queryResults.server?.status.heartbeatMs;
   return {
     role: port.role,
     heartbeat: { ...lengthenInterval(port.heartbeat, reportedMs), ...given },
@@ -372,8 +372,8 @@ function findCorroboration(
     state === 'established' && timer === 'retransmit' && txQueueBytes > 0 && retransmits > 0;
   if (groupSocketsByPeer(sockets).get(peer)?.some(isUnacknowledged)) return 'unacknowledged';
   const name = findMemberByAddress(members, peer)?.name ?? '';
-  const response = observation.asked.peers?.answer.answers.get(name);
+  const response = observation.queryResults.peers?.answer.answers.get(name);
   if (response?.kind === 'answered' && response.report.fault === 'hung') return 'server-hung';
-  const history = observation.asked.peers?.answer.history.get(name);
+  const history = observation.queryResults.peers?.answer.history.get(name);
   return history !== undefined && history.silentSinceMs !== null ? 'probe-silent' : null;
 }

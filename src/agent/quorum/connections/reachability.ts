@@ -81,20 +81,22 @@ export function evaluateReachability(
   const isAttemptUnanswered = ({ state, retransmits }: Socket): boolean =>
     state === 'syn_sent' && retransmits >= UNANSWERED_SYNS;
   if (rows.some(isAttemptUnanswered)) return 'connection-unanswered';
-  const asked = observation.asked.peers;
-  const memory = asked?.answer.history.get(name);
-  const answer = asked?.answer.answers.get(name)?.kind;
+  const peerResults = observation.queryResults.peers;
+  const memory = peerResults?.answer.history.get(name);
+  const answer = peerResults?.answer.answers.get(name)?.kind;
   if (answer === 'answered' || answer === 'not-understood') return 'answered';
   if (rows.some((row) => detectTcpStall(row) === 'retransmission')) return 'data-unanswered';
-  if (asked === null || memory === undefined) return 'unknown';
+  if (peerResults === null || memory === undefined) return 'unknown';
   if (memory.lastAnswerMs === null) {
     // If another sidecar responds, no NetworkPolicy blocks the sidecars' port in general.
-    const isPortOpen = [...asked.answer.answers.values()].some(({ kind }) => kind === 'answered');
+    const isPortOpen = [...peerResults.answer.answers.values()].some(
+      ({ kind }) => kind === 'answered',
+    );
     return isPortOpen && memory.timeouts >= MIN_TIMEOUTS ? 'probe-unanswered' : 'unknown';
   }
   // Only timeouts indicate that the peer is unreachable. Other errors, such as a request that the
   // local sidecar failed to send, leave the result unknown.
   if (answer !== 'timeout' && answer !== 'not-asked' && answer !== 'no-route') return 'unknown';
   if (memory.timeouts >= MIN_TIMEOUTS) return 'probe-unanswered';
-  return asked.atMs - memory.lastAnswerMs <= RESPONSE_VALID_MS ? 'answered' : 'unknown';
+  return peerResults.atMs - memory.lastAnswerMs <= RESPONSE_VALID_MS ? 'answered' : 'unknown';
 }

@@ -62,7 +62,7 @@ export function evaluateEnsemble(
 ): EnsembleEvaluation {
   const { observation, settings, members, history, size, majority } = input;
   const { profile, podName } = settings;
-  const results = observation.asked.peers?.answer;
+  const results = observation.queryResults.peers?.answer;
   const report = describeLocalMember(input, status, peers);
   const observers = listObserverNames(members, podName);
   const buildView = (localReport: MemberReport): EnsembleView =>
@@ -248,7 +248,7 @@ function findVoteEvidence(
   if (isReadable(status)) return 'server';
   if (inQuorum.kind !== 'in' || hasStuckAcceptQueue(input) || mayHaveHungBeforeFirstScan(input))
     return 'none';
-  const { server } = observation.asked;
+  const { server } = observation.queryResults;
   return server === null || server.status.unsupportedRemedy !== undefined
     ? 'sockets'
     : 'unanswered';

@@ -11,11 +11,11 @@ import {
 } from '../conditions.ts';
 
 /**
- * Whether two members can reach each other over the network. `meet` means that they can. `cut`
- * means that each reports the other as unreachable. `cut-by-one` means that one reports the other
+ * Whether two members can reach each other over the network. `reachable` means that they can. `unreachable`
+ * means that each reports the other as unreachable. `unreachable-by-one` means that one reports the other
  * as unreachable, and the other's report is unavailable.
  */
-export type PairReachability = 'meet' | 'cut' | 'cut-by-one' | 'unknown';
+export type PairReachability = 'reachable' | 'unreachable' | 'unreachable-by-one' | 'unknown';
 
 export interface MemberPair {
   readonly between: readonly [string, string];
@@ -51,7 +51,7 @@ export function isPeerUnreachable(reach: PeerReachabilityState): boolean {
 }
 
 function isMemberPairPartitioned({ reachability }: MemberPair): boolean {
-  return reachability === 'cut' || reachability === 'cut-by-one';
+  return reachability === 'unreachable' || reachability === 'unreachable-by-one';
 }
 
 /**
@@ -112,9 +112,9 @@ export function getMutualReachability(
   const unanswered = ends.filter(
     (reachability) => reachability !== 'unasked' && isPeerUnreachable(reachability),
   ).length;
-  if (unanswered === 2) return 'cut';
-  if (unanswered === 1) return ends.includes('unasked') ? 'cut-by-one' : 'unknown';
-  return ends.includes('answered') ? 'meet' : 'unknown';
+  if (unanswered === 2) return 'unreachable';
+  if (unanswered === 1) return ends.includes('unasked') ? 'unreachable-by-one' : 'unknown';
+  return ends.includes('answered') ? 'reachable' : 'unknown';
 }
 
 /**
@@ -125,9 +125,9 @@ export function getMutualReachability(
 export function findPartialPartition(pairs: readonly MemberPair[]): PartialPartition | null {
   if (!pairs.some(isMemberPairPartitioned)) return null;
   const names = [...new Set(pairs.flatMap(({ between }) => between))];
-  const meeting = pairs.filter(({ reachability }) => reachability === 'meet');
+  const connected = pairs.filter(({ reachability }) => reachability === 'reachable');
   const met = new Set(
-    meeting.flatMap(({ between: [a, b] }) => [
+    connected.flatMap(({ between: [a, b] }) => [
       toPairKey({ from: a, to: b }),
       toPairKey({ from: b, to: a }),
     ]),
@@ -145,7 +145,7 @@ export function findPartialPartition(pairs: readonly MemberPair[]): PartialParti
   return {
     hubs: [...counts].flatMap(([name, count]) => (count === most ? name : [])),
     pairs: bridged,
-    certainty: bridged.every(({ reachability }) => reachability === 'cut')
+    certainty: bridged.every(({ reachability }) => reachability === 'unreachable')
       ? 'confirmed'
       : 'suspected',
   };
@@ -175,11 +175,13 @@ export function findPersistentNetworkPartition(
   const bridged = new Set(findPartialPartition(pairs)?.pairs);
   const isLasting = ({ between: [a, b], reachability }: MemberPair): boolean =>
     isOneShotScan(tracker)
-      ? reachability === 'cut'
+      ? reachability === 'unreachable'
       : hasConditionLasted(
           tracker,
           `partitioned ${a} ${b}`,
-          reachability === 'cut' ? CONFIRMED_PARTITION_DELAY_MS : SUSPECTED_PARTITION_DELAY_MS,
+          reachability === 'unreachable'
+            ? CONFIRMED_PARTITION_DELAY_MS
+            : SUSPECTED_PARTITION_DELAY_MS,
         );
   return findPartialPartition(
     pairs.filter(

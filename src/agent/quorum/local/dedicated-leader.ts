@@ -25,7 +25,7 @@ export function isDedicatedLeader(
   if ([...heartbeats.values()].some(({ steadySinceMs }) => steadySinceMs === null)) return true;
   const connected = groupPortSocketsByPeer(sockets, profile.quorum.port);
   return members.some(({ name, addresses }) => {
-    const response = observation.asked.peers?.answer.answers.get(name);
+    const response = observation.queryResults.peers?.answer.answers.get(name);
     if (response?.kind !== 'answered') return false;
     const { role, inQuorum, ready } = response.report;
     const isConnected = addresses.some((address) => connected.has(address));

@@ -21,8 +21,8 @@ import { getFreshServerStatus } from './server-faults.ts';
  */
 const MIN_FAULT_MS = 3_000;
 
-function listReportedFaults({ asked }: Observation): (readonly [string, ServerFault])[] {
-  return [...(asked.peers?.answer.answers ?? [])].flatMap(([name, response]) => {
+function listReportedFaults({ queryResults }: Observation): (readonly [string, ServerFault])[] {
+  return [...(queryResults.peers?.answer.answers ?? [])].flatMap(([name, response]) => {
     if (response.kind !== 'answered') return [];
     const { fault, schema } = response.report;
     return fault === undefined || schema !== 'same' ? [] : [[name, fault] as const];

@@ -74,11 +74,11 @@ export function evaluateNetworkIsolation(
   result: RoleAndQuorumMembership,
 ): NetworkIsolationStatus {
   const { observation, settings, members, peerTable } = input;
-  const { asked, nowMs } = observation;
+  const { queryResults, nowMs } = observation;
   const { profile, ensemble } = settings;
   // A server that lists only itself needs no peer, although its former peers are still queried.
-  if (asked.peers === null || members.length === 1) return { kind: 'connected' };
-  const { history } = asked.peers.answer;
+  if (queryResults.peers === null || members.length === 1) return { kind: 'connected' };
+  const { history } = queryResults.peers.answer;
   const leader =
     result.role === 'learner' ? findPeer(peerTable.rows, result.leader?.peer)?.member : undefined;
   if (leader !== undefined && history.get(leader.name)?.timeouts === 0)

@@ -34,14 +34,16 @@ export function isSyncingAccordingToLeader(input: QuorumEvaluationInput): boolea
 export function isAwaitingLeaderReport(input: QuorumEvaluationInput): boolean {
   const { settings, observation } = input;
   const fetches = doFollowersFetch(settings.profile.quorum);
-  return fetches && observation.asked.peers !== null && !hasStatusInLeaderReport(input, 'linked');
+  return (
+    fetches && observation.queryResults.peers !== null && !hasStatusInLeaderReport(input, 'linked')
+  );
 }
 
 function hasStatusInLeaderReport(
   { observation, sockets }: QuorumEvaluationInput,
   wanted: PeerReport['status'],
 ): boolean {
-  return [...(observation.asked.peers?.answer.answers.values() ?? [])].some(
+  return [...(observation.queryResults.peers?.answer.answers.values() ?? [])].some(
     (response) =>
       response.kind === 'answered' &&
       response.report.schema === 'same' &&

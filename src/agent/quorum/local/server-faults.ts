@@ -24,7 +24,7 @@ const COMMIT_STALL_MS = 3_000;
 /** Returns the local server's latest status, or null if it is not queried or the status is outdated. */
 export function getFreshServerStatus({
   nowMs,
-  asked: { server },
+  queryResults: { server },
 }: Observation): TrackedServerStatus | null {
   if (server === null) return null;
   // A failed request does not expire, because it decides nothing and is repeated only rarely.

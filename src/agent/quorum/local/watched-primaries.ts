@@ -16,12 +16,12 @@ export interface LostPrimary extends WatchedPrimary {
   readonly betterPeers: readonly string[];
 }
 
-function listOwnPrimaries({ asked }: Observation): readonly WatchedPrimary[] {
-  return asked.server?.status.failover?.primaries ?? [];
+function listOwnPrimaries({ queryResults }: Observation): readonly WatchedPrimary[] {
+  return queryResults.server?.status.failover?.primaries ?? [];
 }
 
-function listPeersWithWorkingPrimary({ asked }: Observation, group: string) {
-  return [...(asked.peers?.answer.answers ?? [])].flatMap(([name, response]) => {
+function listPeersWithWorkingPrimary({ queryResults }: Observation, group: string) {
+  return [...(queryResults.peers?.answer.answers ?? [])].flatMap(([name, response]) => {
     const primaries = response.kind === 'answered' ? response.report.watchedPrimaries : undefined;
     const primary = primaries?.find((one) => one.group === group);
     return primary?.state === 'working' ? { name, id: primary.id } : [];

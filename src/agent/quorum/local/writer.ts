@@ -40,7 +40,7 @@ export function isOnlyWriter(input: QuorumEvaluationInput, { role, fault }: Quor
 }
 
 function listPeerReports({ observation }: QuorumEvaluationInput): MemberReport[] {
-  const responses = [...(observation.asked.peers?.answer.answers.values() ?? [])];
+  const responses = [...(observation.queryResults.peers?.answer.answers.values() ?? [])];
   return responses.flatMap((one) => (one.kind === 'answered' ? one.report : []));
 }
 
@@ -49,7 +49,8 @@ function areAllPeersReplicas(input: QuorumEvaluationInput): boolean {
     ({ dataServer }) => dataServer?.role === 'replica',
   );
   return (
-    replicas.length > 0 && replicas.length === input.observation.asked.peers?.answer.answers.size
+    replicas.length > 0 &&
+    replicas.length === input.observation.queryResults.peers?.answer.answers.size
   );
 }
 

@@ -15,7 +15,7 @@ export function rejectClientAddresses(
   reported: Ensemble,
   { ensemble: configured, profile }: EvaluationSettings,
   { connections }: SocketTable,
-  { asked, names, podAddresses }: Observation,
+  { queryResults, names, podAddresses }: Observation,
 ): Ensemble {
   if (reported === configured || configured.kind === 'unset' || !holdsShards(profile.quorum))
     return reported;
@@ -26,7 +26,7 @@ export function rejectClientAddresses(
       .filter(({ remote }) => ports.includes(remote.port) && !isLoopback(remote.address))
       .map(({ remote }) => remote.address),
   );
-  const entries = asked.server?.status.members ?? [];
+  const entries = queryResults.server?.status.members ?? [];
   const known = new Set([
     ...entries.flatMap(({ hosts }) => hosts),
     ...(listMemberAddresses(reported, names) ?? []),

@@ -11,7 +11,7 @@ import { preferServerReportedMembers } from './server-voters.ts';
 /** Returns no filter if the pod's addresses are unknown, because a proxy's sockets cannot be recognized then. */
 export function buildClientFilter(
   { ensemble, podName, profile }: Pick<EvaluationSettings, 'ensemble' | 'podName' | 'profile'>,
-  context: Pick<Observation, 'asked' | 'names' | 'podAddresses'>,
+  context: Pick<Observation, 'queryResults' | 'names' | 'podAddresses'>,
 ): ClientFilter | undefined {
   const { names, podAddresses } = context;
   if (podAddresses === null) return undefined;

@@ -12,21 +12,26 @@ type SharedMembers = NonNullable<MemberReport['serverMembers']>;
 
 /** Returns the list that the local server reports as the leader. A remembered list is never shared. */
 export function describeMembersForPeers(
-  asked: QueryResults,
+  queryResults: QueryResults,
 ): Pick<SharedQuorumFields, 'serverMembers'> {
-  const members = getOwnLeaderMembers(asked);
+  const members = getOwnLeaderMembers(queryResults);
   return members ? { serverMembers: members.map(({ hosts, voter }) => ({ hosts, voter })) } : {};
 }
 
 /** Returns the current leader's member list, or else the last known one. Null if none was ever known. */
-export function findLeaderMembers(asked: QueryResults): readonly ServerMember[] | null {
-  return getOwnLeaderMembers(asked) ?? findPeerLeaderMembers(asked) ?? asked.leaderMembers ?? null;
+export function findLeaderMembers(queryResults: QueryResults): readonly ServerMember[] | null {
+  return (
+    getOwnLeaderMembers(queryResults) ??
+    findPeerLeaderMembers(queryResults) ??
+    queryResults.leaderMembers ??
+    null
+  );
 }
 
 /** Stores the leader's member list in the results, so that it outlives the leader that reported it. */
-export function rememberLeaderMembers(asked: QueryResults): QueryResults {
-  const leaderMembers = findLeaderMembers(asked);
-  return leaderMembers === null ? asked : { ...asked, leaderMembers };
+export function rememberLeaderMembers(queryResults: QueryResults): QueryResults {
+  const leaderMembers = findLeaderMembers(queryResults);
+  return leaderMembers === null ? queryResults : { ...queryResults, leaderMembers };
 }
 
 function getOwnLeaderMembers({ server }: QueryResults): readonly ServerMember[] | null {

@@ -8,30 +8,30 @@ import type { EvaluationSettings } from '../../../common/model/settings.ts';
 import { isServerListedAlone } from './server-voters.ts';
 
 type Settings = Pick<EvaluationSettings, 'ensemble' | 'identity' | 'profile'>;
-type Responses = Pick<Observation['asked'], 'server' | 'leaderMembers'>;
+type Responses = Pick<Observation['queryResults'], 'server' | 'leaderMembers'>;
 
 /** Lists the name to look up, if there is one. A member of a gossip cluster can be alone without saying so. */
 export function listNeighborNames(
   { ensemble, identity, profile }: Settings,
-  asked: Responses,
+  queryResults: Responses,
 ): string[] {
-  const mayBeAlone = isAloneByStatus(asked) || profile.quorum.kind === 'gossip';
+  const mayBeAlone = isAloneByStatus(queryResults) || profile.quorum.kind === 'gossip';
   const name = ensemble.kind === 'unset' && mayBeAlone ? getNeighborPodName(identity) : null;
   return name === null ? [] : [name];
 }
 
 /** Returns true if the server says that it is the only member, although DNS has another pod. */
 export function isAloneBesideOtherPods(settings: Settings, observation: Observation): boolean {
-  return isAloneByStatus(observation.asked) && hasNeighborPod(settings, observation);
+  return isAloneByStatus(observation.queryResults) && hasNeighborPod(settings, observation);
 }
 
-function isAloneByStatus(asked: Responses): boolean {
-  return asked.server?.status.role === 'standalone' || isServerListedAlone({ asked });
+function isAloneByStatus(queryResults: Responses): boolean {
+  return queryResults.server?.status.role === 'standalone' || isServerListedAlone({ queryResults });
 }
 
 /** The result is false if the name has not been looked up, because the member cannot be alone or its size is known. */
-export function hasNeighborPod(settings: Settings, { asked, names }: Observation): boolean {
-  return listNeighborNames(settings, asked).some((name) => {
+export function hasNeighborPod(settings: Settings, { queryResults, names }: Observation): boolean {
+  return listNeighborNames(settings, queryResults).some((name) => {
     const answer = names.get(name);
     return answer !== undefined && answer.kind !== 'unpublished' && answer.addresses.length > 0;
   });

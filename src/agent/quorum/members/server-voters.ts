@@ -44,11 +44,11 @@ export interface VoterListDifference {
 export function preferServerReportedMembers(
   configured: Ensemble,
   podName: string,
-  observation: Pick<Observation, 'asked' | 'names' | 'podAddresses'>,
+  observation: Pick<Observation, 'queryResults' | 'names' | 'podAddresses'>,
   wasStandalone = false,
 ): Ensemble {
-  const status = observation.asked.server?.status;
-  const leaderMembers = findLeaderMembers(observation.asked);
+  const status = observation.queryResults.server?.status;
+  const leaderMembers = findLeaderMembers(observation.queryResults);
   const entries = leaderMembers ?? status?.members ?? null;
   const isStandalone = status?.role == null ? wasStandalone : status.role === 'standalone';
   if (configured.kind === 'unset' && entries === null)
@@ -104,12 +104,13 @@ function deriveUnlistedEnsemble(
  * during an earlier term as the leader does not count.
  */
 export function isServerListedAlone({
-  asked,
+  queryResults,
 }: {
-  readonly asked: Pick<Observation['asked'], 'server' | 'leaderMembers'>;
+  readonly queryResults: Pick<Observation['queryResults'], 'server' | 'leaderMembers'>;
 }): boolean {
-  const status = asked.server?.status;
-  const isOutdated = asked.leaderMembers !== undefined && status?.isMemberListLeaderOnly !== true;
+  const status = queryResults.server?.status;
+  const isOutdated =
+    queryResults.leaderMembers !== undefined && status?.isMemberListLeaderOnly !== true;
   return status?.members?.length === 1 && !isOutdated;
 }
 
@@ -117,8 +118,8 @@ export function isServerListedAlone({
  * Returns true if another member leads a quorum of several voters. A server that lists only itself
  * has then left its ensemble, as opposed to being the last member after a scale-down.
  */
-function doesAnotherMemberLead({ asked }: Pick<Observation, 'asked'>): boolean {
-  return [...(asked.peers?.answer.answers.values() ?? [])].some((response) => {
+function doesAnotherMemberLead({ queryResults }: Pick<Observation, 'queryResults'>): boolean {
+  return [...(queryResults.peers?.answer.answers.values() ?? [])].some((response) => {
     if (response.kind !== 'answered') return false;
     const { role, inQuorum, quorum } = response.report;
     return role === 'leader' && inQuorum === true && (quorum.size ?? 0) > 1;

@@ -223,7 +223,7 @@ function toMissingPodInput(input: ReadinessInput, everInQuorum: boolean): Missin
   const siblings = members
     .filter(({ self }) => !self)
     .map((member) => {
-      const response = observation.asked.peers?.answer.answers.get(member.name);
+      const response = observation.queryResults.peers?.answer.answers.get(member.name);
       return {
         name: member.name,
         isVoter: !member.observer,

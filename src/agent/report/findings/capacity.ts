@@ -33,7 +33,7 @@ function listStuckListeners({ sockets, history }: Evaluation): Listener[] {
 
 /** Each status request that has timed out stays in the accept queue, and the sidecar stops sending them after a few. */
 function countOwnConnections({ observation, settings }: Evaluation, { port }: Listener): number {
-  const { server } = observation.asked;
+  const { server } = observation.queryResults;
   const isAnswered = isReadable(server?.status) || server?.status.state === 'unauthorized';
   if (isAnswered || !listStatusPorts(settings.profile).includes(port)) return 0;
   return Math.min(server?.consecutive ?? 0, MIN_TIMEOUTS);

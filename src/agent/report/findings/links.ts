@@ -298,7 +298,7 @@ function detectConnectionChurn({
     links.kind === 'short-lived' ? ports : [],
   );
   // While a quorum works, the closed connections on these ports may be the sidecars' tests.
-  const mayBeTested = observation.asked.peers !== null || sockets.mesh.kind !== 'none';
+  const mayBeTested = observation.queryResults.peers !== null || sockets.mesh.kind !== 'none';
   const testedPorts =
     mayBeTested && quorumStatus.inQuorum.kind === 'in'
       ? listTestedPorts(settings.profile, sockets.mesh.kind)
@@ -309,7 +309,7 @@ function detectConnectionChurn({
       !ignoredPorts.includes(local.port) && !ignoredPorts.includes(remote.port),
   ).length;
   // A test that fails in a mesh ends with resets in both pods, and has a finding of its own.
-  const countsResets = testedPorts.length === 0 || !observation.asked.meshTest;
+  const countsResets = testedPorts.length === 0 || !observation.queryResults.meshTest;
   if ((!countsResets || failed < MIN_CHURN_CONNECTIONS) && closed < MIN_CHURN_CONNECTIONS)
     return null;
   return {

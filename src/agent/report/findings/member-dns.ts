@@ -147,7 +147,9 @@ export function explainOnlyPod(evaluation: Evaluation): CauseAndRemedy | null {
 /** Explains why a server without a quorum does not connect to its peers. */
 export function explainDnsOutage(evaluation: Evaluation): CauseAndRemedy | null {
   // A server that has stored the members' addresses needs no lookup to dial them.
-  const hosts = evaluation.observation.asked.server?.status.members?.flatMap((one) => one.hosts);
+  const hosts = evaluation.observation.queryResults.server?.status.members?.flatMap(
+    (one) => one.hosts,
+  );
   const dialsAddresses = hosts !== undefined && hosts.length > 1 && hosts.every(isAddress);
   return dialsAddresses || listPeersDuringDnsOutage(evaluation).length === 0
     ? null

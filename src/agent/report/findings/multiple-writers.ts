@@ -87,7 +87,7 @@ export function detectMultipleWriters(evaluation: Evaluation): FindingWithoutSev
       evidence: writers.map((name) => `${name}: accepts writes as the primary`),
     };
   // Without the peers' reports, nothing shows whether the other members accept writes too.
-  if (!isStandaloneMember(evaluation) || observation.asked.peers !== null) return null;
+  if (!isStandaloneMember(evaluation) || observation.queryResults.peers !== null) return null;
   return {
     ...common,
     certainty: 'suspected',

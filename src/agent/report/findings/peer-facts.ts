@@ -67,7 +67,8 @@ export function countPeersConnectedOnElectionPort(evaluation: Evaluation): numbe
  */
 export function isMeshConfigUnknown(evaluation: Evaluation): boolean {
   return (
-    mayMeshCarryPeers(evaluation) && evaluation.observation.asked.envoy?.answer.kind !== 'answered'
+    mayMeshCarryPeers(evaluation) &&
+    evaluation.observation.queryResults.envoy?.answer.kind !== 'answered'
   );
 }
 

@@ -15,7 +15,7 @@ const CONNECTION_FAILURES: ReadonlySet<PeerResponse['kind']> = new Set([
 ]);
 
 function listResponses({ observation }: Evaluation): [string, PeerResponse][] {
-  const answers = [...(observation.asked.peers?.answer.answers ?? [])];
+  const answers = [...(observation.queryResults.peers?.answer.answers ?? [])];
   return answers.filter(([, { kind }]) => kind !== 'not-asked');
 }
 

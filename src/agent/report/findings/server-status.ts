@@ -181,7 +181,7 @@ function detectLostStatus({
   observation,
   quorumStatus,
 }: Evaluation): FindingWithoutSeverity | null {
-  const { server } = observation.asked;
+  const { server } = observation.queryResults;
   if (server?.status.state !== 'unknown' || server.wasReadable !== true) return null;
   if (server.status.isAwaitingPeer || server.status.connectionRefusal) return null;
   if (quorumStatus.fault !== null || server.consecutive < MIN_LOST_RESPONSES) return null;
@@ -229,7 +229,7 @@ function detectUnknownStatus({
 }
 
 function detectUnusedQuorum({ observation }: Evaluation): FindingWithoutSeverity | null {
-  const status = observation.asked.server?.status;
+  const status = observation.queryResults.server?.status;
   if (status?.noQuorum === undefined) return null;
   return {
     code: 'quorum-not-used',
@@ -262,7 +262,7 @@ function detectSrvrDisagreement(evaluation: Evaluation): FindingWithoutSeverity 
  * such as "reports itself as leader". Returns `null` if they agree.
  */
 function findContradiction({ observation, quorumStatus, settings }: Evaluation): string | null {
-  const answer = observation.asked.srvr?.answer;
+  const answer = observation.queryResults.srvr?.answer;
   const { role } = quorumStatus;
   const inQuorum =
     isServerFaultTheOnlyProblem(quorumStatus) || toInQuorumFlag(quorumStatus.inQuorum);

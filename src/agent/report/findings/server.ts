@@ -212,7 +212,7 @@ function isServedByProxy(
   );
   const connections = ports.reduce((sum, port) => sum + (sockets.clientLinks.get(port) ?? 0), 0);
   // The sidecar keeps a connection of its own to a server that answers it.
-  return hasOwnPort && connections > (isReadable(observation.asked.server?.status) ? 1 : 0);
+  return hasOwnPort && connections > (isReadable(observation.queryResults.server?.status) ? 1 : 0);
 }
 
 /**

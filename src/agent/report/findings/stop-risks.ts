@@ -15,7 +15,7 @@ import { blameOldPrimaryAddress } from './stale-addresses.ts';
 
 export function hasHadDataServer({ observation, history }: Evaluation): boolean {
   return (
-    observation.asked.server?.status.replication !== undefined ||
+    observation.queryResults.server?.status.replication !== undefined ||
     history.flags.has('had-data-server')
   );
 }

@@ -62,7 +62,6 @@ export interface ParsedEnsembleData
     | 'size'
     | 'isParallel'
     | 'strategyPatch'
-    | 'surroundings'
     | 'meshResources'
     | 'networkPolicies'
     | 'sidecarPolicy'
@@ -71,6 +70,7 @@ export interface ParsedEnsembleData
     | 'gaps'
     | 'damage'
   > {
+  readonly resourceProblems: CollectedEnsembleData['surroundings'];
   /** All members in pod ordinal order, including those whose sockets could not be read. */
   readonly members: readonly ParsedMemberData[];
   /** The settings for evaluating each member, such as the monitored system and its ports. */
@@ -131,8 +131,8 @@ export function analyzeEnsemble(evidence: ParsedEnsembleData): EnsembleAnalysis 
     strategyPatch: evidence.strategyPatch,
     meshResources,
     networkPolicies: evidence.networkPolicies,
-    surroundings: [
-      ...evidence.surroundings,
+    resourceProblems: [
+      ...evidence.resourceProblems,
       ...(meshResources ? describeMeshResources(meshResources) : []),
     ],
     clientServices,

@@ -78,7 +78,7 @@ export function findRankedFailureCauses(
   analysis: AnalysisContext,
   podCauses: readonly DiagnosedProblem[],
 ): DiagnosedProblem[] {
-  const resources = analysis.surroundings.map(({ remedy, ...finding }) =>
+  const resources = analysis.resourceProblems.map(({ remedy, ...finding }) =>
     createDiagnosedProblem({
       ...finding,
       steps: readProblemSteps({ ...finding, remedy }, analysis.profile.advice),

@@ -110,7 +110,7 @@ export interface EvaluatedMember extends ParsedMemberData {
 export function evaluateMemberQuorumState(
   member: ParsedMemberData,
   settings: EvaluationSettings,
-  asked: Partial<QueryResults> = {},
+  queryResults: Partial<QueryResults> = {},
 ): EvaluatedMember {
   const own = {
     ...settings,
@@ -122,7 +122,10 @@ export function evaluateMemberQuorumState(
   let state = STATE_BEFORE_FIRST_SCAN;
   let report: Report | null = null;
   for (const read of member.reads) {
-    const observation = { ...read.observation, asked: { ...read.observation.asked, ...asked } };
+    const observation = {
+      ...read.observation,
+      queryResults: { ...read.observation.queryResults, ...queryResults },
+    };
     // Each socket snapshot is evaluated independently. Only the kernel's TCP counters carry over
     // from the previous snapshot, so that their increase can be calculated.
     const sample = { atMs: observation.nowMs, counters: observation.counters };
@@ -272,7 +275,7 @@ export function findSocketsOfHungServer(
 export interface AnalysisContext {
   readonly members: readonly EvaluatedMember[];
   readonly paths: readonly NetworkPath[];
-  readonly surroundings: readonly KubernetesResourceProblem[];
+  readonly resourceProblems: readonly KubernetesResourceProblem[];
   readonly meshResources?: MeshResources | undefined;
   readonly networkPolicies?: NetworkPolicyCheck | undefined;
   readonly namespace?: string | null;

@@ -24,7 +24,10 @@ async function listRecipients(tls: HttpClientConfig['tls']): Promise<string[]> {
       ['db-1.db', published(0, '10.0.0.2')],
     ]),
     podAddresses: ['10.0.0.1'],
-    asked: { ...NO_QUERY_RESULTS, server: { status, atMs: 0, consecutive: 1, stalledMs: 0 } },
+    queryResults: {
+      ...NO_QUERY_RESULTS,
+      server: { status, atMs: 0, consecutive: 1, stalledMs: 0 },
+    },
   });
   assert.equal(members.length, 2);
   const recipients: string[] = [];

@@ -29,7 +29,7 @@ async function sample(t: TestContext, respond: (() => string) | null) {
       needsAnother: isServerFaultUnconfirmed,
     },
   );
-  const { quorum } = scanOnce(LEADER, {}, { asked: { server: history } });
+  const { quorum } = scanOnce(LEADER, {}, { queryResults: { server: history } });
   return { requests: history.consecutive, fault: quorum.fault };
 }
 

@@ -40,7 +40,7 @@ test("the sidecar's own connections are no backlog, but one more is", () => {
     for (let nowMs = 0; nowMs < 60_000; nowMs += 1_000) {
       server = recordServerStatus(server, createServerStatus('unresponsive'), nowMs);
       const rows = [listens('*:2379', undefined, waiting), listens('*:2380')];
-      agent.scan(nowMs, rows, { asked: { server } });
+      agent.scan(nowMs, rows, { queryResults: { server } });
     }
     return listCodes(agent.last().report).includes('accept-queue-backlog');
   };

@@ -43,7 +43,7 @@ function startPair(kind: MeshKind = 'istio-ambient') {
             },
           ],
         }),
-      asked() {
+      getQueryResults() {
         const report = createMemberReport({
           meshPaths: { configuration: 'unknown', failedPeers: [], ...world[peer] },
         });

@@ -25,7 +25,7 @@ function startPoller(own: Partial<Report> = {}, peer: Partial<MemberReport> = {}
   const results: unknown[] = [];
   const probePeer = mock.fn((_holdMs: number): PortState => world.path);
   const describePeer = () => createMemberReport({ role: 'learner', inQuorum: true, ...peer });
-  const asked = (): QueryResults => ({
+  const queryResults = (): QueryResults => ({
     ...NO_QUERY_RESULTS,
     envoy: { answer: world.proxy, atMs: nowMs },
     peers: {
@@ -39,7 +39,11 @@ function startPoller(own: Partial<Report> = {}, peer: Partial<MemberReport> = {}
       },
     },
   });
-  const common = { asked, clock: () => nowMs, report: () => createLeaderReport(own) };
+  const common = {
+    getQueryResults: queryResults,
+    clock: () => nowMs,
+    report: () => createLeaderReport(own),
+  };
   const electionCheck = createElectionPortCheck({
     ...common,
     listOtherMembers: () => [{ name: 'zk-0', voter: true, addresses: ['peer'] }],

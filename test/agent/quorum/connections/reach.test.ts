@@ -22,8 +22,8 @@ function reach(
   return report.peers.find(({ name }) => name === PEER)?.reach;
 }
 
-function asked(answer: PeerResponse, memory: PeerQueryHistory): ObservationOverrides {
-  return { asked: peers([memory], new Map([[PEER, answer]])) };
+function queryResults(answer: PeerResponse, memory: PeerQueryHistory): ObservationOverrides {
+  return { queryResults: peers([memory], new Map([[PEER, answer]])) };
 }
 
 const attempt = (retransmits: number): Socket =>
@@ -43,17 +43,17 @@ test('repeated retransmissions of a SYN or of data make a peer unreachable', () 
 });
 
 test('a sidecar is unreachable after two timeouts only if it responded before', () => {
-  assert.equal(reach([], asked(TIMEOUT, silent(0, 2))), 'probe-unanswered');
-  assert.equal(reach([link], asked(TIMEOUT, silent(0, 2))), 'probe-unanswered');
+  assert.equal(reach([], queryResults(TIMEOUT, silent(0, 2))), 'probe-unanswered');
+  assert.equal(reach([link], queryResults(TIMEOUT, silent(0, 2))), 'probe-unanswered');
   const still: PeerResponse = { kind: 'not-asked', reason: 'this process stood still' };
-  assert.equal(reach([], asked(still, silent(0, 2))), 'probe-unanswered');
-  assert.equal(reach([], asked(TIMEOUT, silent(null, 9))), 'unknown');
+  assert.equal(reach([], queryResults(still, silent(0, 2))), 'probe-unanswered');
+  assert.equal(reach([], queryResults(TIMEOUT, silent(null, 9))), 'unknown');
 });
 
 test('the last response stays valid for three seconds after a single timeout', () => {
   const later = (atMs: number): ObservationOverrides => {
     const { peers: known } = peers([silent(0, 1)], new Map([[PEER, TIMEOUT]]));
-    return { asked: { peers: known === null ? null : { ...known, atMs } } };
+    return { queryResults: { peers: known === null ? null : { ...known, atMs } } };
   };
   assert.equal(reach([], later(2_000)), 'answered');
   assert.equal(reach([], later(4_000)), 'unknown');
@@ -62,16 +62,16 @@ test('the last response stays valid for three seconds after a single timeout', (
 test('a refusal, a reset or an HTTP error leaves reachability unknown', () => {
   for (const kind of ['refused', 'reset', 'http-error', 'invalid'] as const) {
     const response = { kind, status: 503, reason: 'it was' };
-    assert.equal(reach([], asked(response, silent(0, 0))), 'unknown', kind);
+    assert.equal(reach([], queryResults(response, silent(0, 0))), 'unknown', kind);
   }
 });
 
 test('a response from a sidecar of any release proves reachability', () => {
-  assert.equal(reach([], asked(NO_REPORT, silent(0, 0))), 'answered');
+  assert.equal(reach([], queryResults(NO_REPORT, silent(0, 0))), 'answered');
   // A firewall has dropped the state of one connection, but the network works.
-  assert.equal(reach([unanswered(link, 5)], asked(NO_REPORT, silent(0, 0))), 'answered');
+  assert.equal(reach([unanswered(link, 5)], queryResults(NO_REPORT, silent(0, 0))), 'answered');
   // The peer ports are blocked, but the sidecar's port is not.
-  assert.equal(reach([attempt(3)], asked(NO_REPORT, silent(0, 0))), 'connection-unanswered');
+  assert.equal(reach([attempt(3)], queryResults(NO_REPORT, silent(0, 0))), 'connection-unanswered');
 });
 
 test('recent data on one link proves reachability despite another stalled link', () => {

@@ -25,7 +25,7 @@ for (const [role, rows] of [
       scanOnce(
         withTcpInfo(buildTable(rows), () => ({ lastHeardMs })),
         {},
-        { nowMs: 12_000, asked: peers([silent(10_000, 2), silent(10_000, 2)]) },
+        { nowMs: 12_000, queryResults: peers([silent(10_000, 2), silent(10_000, 2)]) },
       );
     assert.equal(scan(900).ready, true);
     assert.ok(!listCodes(scan(900)).includes('isolated'));
@@ -49,7 +49,7 @@ test('a leader that loses the first of two networks stays ready with a follower 
   const report = scanOnce(
     withTcpInfo(buildTable(rows), () => ({})),
     { ensemble: { kind: 'members', members } },
-    { nowMs: 20_000, asked: peers([silent(10_000, 9), silent(10_000, 9)]) },
+    { nowMs: 20_000, queryResults: peers([silent(10_000, 9), silent(10_000, 9)]) },
   );
   assert.deepEqual([report.ready, report.quorum.votes], [true, 2]);
 });

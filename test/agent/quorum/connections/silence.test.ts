@@ -54,13 +54,19 @@ interface Watch {
   readonly rows?: readonly Socket[];
   readonly heard?: LastHeard;
   readonly awakeSinceMs?: number;
-  readonly asked?: Partial<QueryResults>;
+  readonly queryResults?: Partial<QueryResults>;
   readonly changes?: Partial<TcpInfo>;
 }
 
 /** Scans every 250 ms over an inclusive time range and returns the last report. */
 function watch(scans: ScanSequence, fromMs: number, toMs: number, seen: Watch = {}): Report {
-  const { rows = LEARNER, heard = everySecond, awakeSinceMs = 0, asked = {}, changes } = seen;
+  const {
+    rows = LEARNER,
+    heard = everySecond,
+    awakeSinceMs = 0,
+    queryResults = {},
+    changes,
+  } = seen;
   let report: Report | null = null;
   const plain = buildTable(rows, 4096, scans.profile);
   for (let nowMs = fromMs; nowMs <= toMs; nowMs += TICK_MS) {
@@ -68,7 +74,7 @@ function watch(scans: ScanSequence, fromMs: number, toMs: number, seen: Watch = 
       ...changes,
       lastHeardMs: nowMs - heard(nowMs, remote.address),
     }));
-    report = scans.scan(nowMs, table, { awakeSinceMs, asked });
+    report = scans.scan(nowMs, table, { awakeSinceMs, queryResults });
   }
   assert.ok(report !== null);
   return report;
@@ -136,8 +142,11 @@ test('a silence with unacknowledged data ends readiness immediately', () => {
 
 test('a silence with a sidecar timeout ends readiness', () => {
   const scans = ready();
-  const asked = peers([silent(21_000, 1), silent(0, 0)]);
-  const outMs = findFirstMatchMs(scans, [20_250, 40_000], isOut, { heard: until(20_000), asked });
+  const queryResults = peers([silent(21_000, 1), silent(0, 0)]);
+  const outMs = findFirstMatchMs(scans, [20_250, 40_000], isOut, {
+    heard: until(20_000),
+    queryResults,
+  });
   assert.equal(outMs, 22_500);
 });
 
@@ -375,9 +384,9 @@ function withStatus(status: ServerStatus): Partial<QueryResults> {
 }
 
 test('a longer interval that the server reveals prevents a warning when the load ends', () => {
-  const asked = withStatus(createServerStatus('serving', { heartbeatMs: 3_000 }));
-  const scans = ready({}, { asked, heard: (nowMs) => nowMs });
-  const idle = { asked, heard: everyThreeSeconds };
+  const queryResults = withStatus(createServerStatus('serving', { heartbeatMs: 3_000 }));
+  const scans = ready({}, { queryResults, heard: (nowMs) => nowMs });
+  const idle = { queryResults, heard: everyThreeSeconds };
   assert.equal(findFirstMatchMs(scans, [21_000, 60_000], isFound, idle), null);
 });
 
@@ -390,13 +399,13 @@ test('a longer interval is learned from an idle connection, so a frozen leader i
 
 test('a silent leader counts as lost at once if its sidecar reports a hang', () => {
   const report = createMemberReport({ role: 'leader', inQuorum: false, fault: 'hung' });
-  const asked = peers([], new Map([[PEER, { kind: 'answered', rttMs: 1, report }]]));
-  const frozen = { asked, heard: until(20_000) };
+  const queryResults = peers([], new Map([[PEER, { kind: 'answered', rttMs: 1, report }]]));
+  const frozen = { queryResults, heard: until(20_000) };
   assert.equal(findFirstMatchMs(ready(), [20_250, 40_000], isOut, frozen), 22_500);
 });
 
 test('a leader that serves no clients is ready once its followers answer heartbeats', () => {
-  const seen = { rows: LEADER, asked: withStatus(createServerStatus('not-serving')) };
+  const seen = { rows: LEADER, queryResults: withStatus(createServerStatus('not-serving')) };
   const working = watch(startScans(), 0, 20_000, seen);
   assert.deepEqual([working.ready, working.verdict], [true, 'healthy']);
   assert.equal(watch(startScans(), 0, 20_000, { ...seen, heard: () => 0 }).ready, false);

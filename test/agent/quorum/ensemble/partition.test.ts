@@ -200,11 +200,16 @@ test('reachability is unknown if the members disagree about an address', () => {
 });
 
 test('pairs with an older sidecar that reports no reachability are at most suspected', () => {
-  assert.equal(getMutualReachability('probe-unanswered', 'unasked'), 'cut-by-one');
+  assert.equal(getMutualReachability('probe-unanswered', 'unasked'), 'unreachable-by-one');
   assert.equal(getMutualReachability('unasked', 'unasked'), 'unknown');
 });
 
-const anyReachability = fc.constantFrom<PairReachability>('meet', 'cut', 'cut-by-one', 'unknown');
+const anyReachability = fc.constantFrom<PairReachability>(
+  'reachable',
+  'unreachable',
+  'unreachable-by-one',
+  'unknown',
+);
 const anyPairs = fc
   .integer({ min: 2, max: 6 })
   .chain((size) =>
@@ -237,17 +242,20 @@ test('every reported pair is partitioned, and every bridging member reaches both
       assert.ok(partition.hubs.length > 0 && partition.pairs.length > 0);
       assert.ok(
         partition.pairs.every(
-          ({ reachability: pairState }) => pairState === 'cut' || pairState === 'cut-by-one',
+          ({ reachability: pairState }) =>
+            pairState === 'unreachable' || pairState === 'unreachable-by-one',
         ),
       );
       for (const hub of partition.hubs) {
         assert.ok(
           partition.pairs.some(({ between }) =>
-            between.every((end) => end !== hub && wordOf(hub, end) === 'meet'),
+            between.every((end) => end !== hub && wordOf(hub, end) === 'reachable'),
           ),
         );
       }
-      const sure = partition.pairs.every(({ reachability: pairState }) => pairState === 'cut');
+      const sure = partition.pairs.every(
+        ({ reachability: pairState }) => pairState === 'unreachable',
+      );
       assert.equal(partition.certainty, sure ? 'confirmed' : 'suspected');
     }),
   );
@@ -257,7 +265,7 @@ test('a partition always requires positive evidence', async () => {
   await fc.assert(
     fc.property(anyPairs, (pairs) => {
       const quiet = pairs.map(({ between, reachability: pairState }): MemberPair => {
-        return { between, reachability: pairState === 'meet' ? 'meet' : 'unknown' };
+        return { between, reachability: pairState === 'reachable' ? 'reachable' : 'unknown' };
       });
       assert.equal(findPartialPartition(quiet), null);
     }),
@@ -273,8 +281,9 @@ test('combining reachability is symmetric and requires that both ends agree', as
     fc.property(anyReach, anyReach, (a, b) => {
       const pairState = getMutualReachability(a, b);
       assert.equal(pairState, getMutualReachability(b, a));
-      if (pairState === 'cut') assert.ok(a.endsWith('-unanswered') && b.endsWith('-unanswered'));
-      if (pairState === 'cut-by-one') assert.ok([a, b].includes('unasked'));
+      if (pairState === 'unreachable')
+        assert.ok(a.endsWith('-unanswered') && b.endsWith('-unanswered'));
+      if (pairState === 'unreachable-by-one') assert.ok([a, b].includes('unasked'));
     }),
   );
 });

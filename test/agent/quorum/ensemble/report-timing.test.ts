@@ -28,7 +28,7 @@ function watch(
 ) {
   const own = startScans({ ensemble: listByAddress(POD, ...PEERS) }).scan(0, LEARNER);
   const seen: { readonly atMs: number; readonly codes: readonly string[] }[] = [];
-  let asked: PeerQueryResults = {
+  let queryResults: PeerQueryResults = {
     answers: new Map(),
     history: new Map(),
     reportTimings: new Map(),
@@ -37,15 +37,15 @@ function watch(
     if (nowMs % 1_000 === 0) {
       const answers = new Map(peers.map((peer) => [peer.name, buildResponse(peer, own, nowMs)]));
       const reportTimings = updatePeerReportTimestamps(
-        asked.reportTimings,
+        queryResults.reportTimings,
         answers,
         nowMs,
         nowMs + 100,
       );
-      asked = { answers, history: new Map(), reportTimings: reportTimings };
+      queryResults = { answers, history: new Map(), reportTimings: reportTimings };
     }
     const report = zk.scan(nowMs, rows(nowMs), {
-      asked: { peers: { answer: asked, atMs: nowMs } },
+      queryResults: { peers: { answer: queryResults, atMs: nowMs } },
     });
     seen.push({ atMs: nowMs, codes: listCodes(report) });
   }
@@ -153,7 +153,9 @@ test('a one-shot scan does not know the age of any report', () => {
     [PEER, buildResponse({ name: PEER, roleAt: LEADS }, zk.scan(0, LEADER), 0)],
   ]);
   const reportTimings = updatePeerReportTimestamps(undefined, answers, 0, 100);
-  const asked = { peers: { answer: { answers, history: new Map(), reportTimings }, atMs: 100 } };
-  const report = startScans({ persistMs: 0, settleMs: 0 }).scan(0, LEADER, { asked });
+  const queryResults = {
+    peers: { answer: { answers, history: new Map(), reportTimings }, atMs: 100 },
+  };
+  const report = startScans({ persistMs: 0, settleMs: 0 }).scan(0, LEADER, { queryResults });
   assert.ok(!listCodes(report).includes('duplicate-leader'));
 });

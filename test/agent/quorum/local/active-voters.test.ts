@@ -39,7 +39,7 @@ function scanNode({
   return scanOnce(
     [listens('*:9200'), listens('*:9300'), ...connections],
     { profile: elasticsearch, ensemble: listByAddress(POD, ...OTHERS.slice(0, size - 1)) },
-    { asked: { server: recordServerStatus(null, status, statusAtMs) } },
+    { queryResults: { server: recordServerStatus(null, status, statusAtMs) } },
   );
 }
 

@@ -63,7 +63,7 @@ for (const [title, scan] of [
   ['only one node is missing', () => scanOnce(listSockets(4), SETTINGS)],
   [
     'the server says that it serves',
-    () => scanOnce(listSockets(3), SETTINGS, { asked: { server: srvr(SERVING, 0).server } }),
+    () => scanOnce(listSockets(3), SETTINGS, { queryResults: { server: srvr(SERVING, 0).server } }),
   ],
 ] as const)
   test(`a cluster with unknown voters is only degraded if ${title}`, () => {

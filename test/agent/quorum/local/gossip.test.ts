@@ -110,7 +110,7 @@ for (const [fault, isReady] of [
     const scans = startPair();
     const report = scanOnce(JOINED, { profile: cassandra, ensemble: listByAddress(POD, PEER) });
     const response = answered({ ...report, quorum: { ...report.quorum, fault } });
-    const overrides = { asked: peers([], new Map([[PEER, response]])) };
+    const overrides = { queryResults: peers([], new Map([[PEER, response]])) };
     for (const atMs of [0, 1_000]) scans.scan(atMs, JOINED, overrides);
     assert.equal(scans.scan(10_000, JOINED, overrides).ready, isReady);
   });
@@ -118,7 +118,7 @@ for (const [fault, isReady] of [
 
 function reportLivePeers(livePeers: number, atMs: number) {
   const status = createServerStatus('serving', { livePeers });
-  return { asked: { server: { status, atMs, consecutive: 1, stalledMs: 0 } } };
+  return { queryResults: { server: { status, atMs, consecutive: 1, stalledMs: 0 } } };
 }
 
 test('a connected node whose server hears no peer never becomes ready', () => {

@@ -44,7 +44,7 @@ function computeMargin(metrics: string, second: 'streams' | 'replies' | 'no TCP 
   const agent = startScans({ profile: etcd, ensemble: { kind: 'unset' } });
   for (let nowMs = 0; nowMs < 20_000; nowMs += 1_000)
     agent.scan(nowMs, scanned, {
-      asked: { server: recordServerStatus(null, readStatus(metrics), nowMs) },
+      queryResults: { server: recordServerStatus(null, readStatus(metrics), nowMs) },
     });
   const { ready, quorum } = agent.last().report;
   assert.ok(ready);

@@ -35,7 +35,7 @@ function scanController(
   return scanOnce(
     [listens('*:9093'), ...own, ...rows],
     { profile: kafkaKraft, podName: address, settleMs },
-    { podAddresses: [address], asked: { server, ...peers([], answers) } },
+    { podAddresses: [address], queryResults: { server, ...peers([], answers) } },
   );
 }
 

@@ -28,14 +28,14 @@ server.4=${OBSERVER}:2888:3888:observer
 const RELAY_LINK = row(`${OBSERVER}:40000`, `${FOLLOWER}:2191`);
 const LEADER_LINKS = [FOLLOWER, OTHER].map((peer) => row(`${LEADER}:2888`, `${peer}:40000`));
 
-function scan(self: string, rows: readonly Socket[], zooCfg = ZOO_CFG, asked = {}): Report {
+function scan(self: string, rows: readonly Socket[], zooCfg = ZOO_CFG, queryResults = {}): Report {
   const file = parseMembersFile(zooCfg, self);
   assert.equal(file.kind, 'members');
   const profile = overridePorts(zookeeper, resolveConfigFilePorts(zookeeper, file.ports, []));
   return scanOnce(
     [...member(self, self === LEADER ? 'leader' : 'other'), ...rows],
     { profile, ensemble: file.ensemble, podName: self },
-    { podAddresses: [self], asked },
+    { podAddresses: [self], queryResults },
   );
 }
 

@@ -29,7 +29,7 @@ function withStatus(
   evidence: Partial<TrackedServerStatus> = {},
 ): ObservationOverrides {
   return {
-    asked: {
+    queryResults: {
       server: { ...recordServerStatus(null, createServerStatus(state, fields), 0), ...evidence },
     },
   };
@@ -197,7 +197,7 @@ test('an unreadable status degrades the verdict only if it was readable before',
   ] as const) {
     let server: TrackedServerStatus | null = null;
     for (const state of states) server = recordServerStatus(server, createServerStatus(state), 0);
-    const report = scanOnce(LEADER, {}, { asked: { server } });
+    const report = scanOnce(LEADER, {}, { queryResults: { server } });
     assert.deepEqual([report.ready, report.verdict], [true, verdict], states.join());
   }
 });
@@ -216,13 +216,13 @@ test('an active server without a quorum in its configuration is healthy without 
     [true, 'healthy', ['quorum-not-used']],
   );
   const sealed = recordServerStatus(
-    status.asked?.server ?? null,
+    status.queryResults?.server ?? null,
     createServerStatus('not-serving'),
     0,
   );
   assert.equal(sealed.status.noQuorum, noQuorum);
   assert.equal(
-    scanOnce([listens('*:8200')], { profile: vault }, { asked: { server: sealed } }).ready,
+    scanOnce([listens('*:8200')], { profile: vault }, { queryResults: { server: sealed } }).ready,
     false,
   );
 });

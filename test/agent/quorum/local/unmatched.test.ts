@@ -114,7 +114,7 @@ test('unknown addresses count as followers if the server reports that it leads',
   let report: Report | null = null;
   for (let nowMs = 0; nowMs <= 12_000; nowMs += 1_000) {
     report = zk.scan(nowMs, createLeaderSockets('10.9.9.1'), {
-      asked: srvr({ ...SERVING, mode: 'leader' }, nowMs),
+      queryResults: srvr({ ...SERVING, mode: 'leader' }, nowMs),
     });
   }
   assert.deepEqual([report?.ready, report?.verdict], [true, 'degraded']);

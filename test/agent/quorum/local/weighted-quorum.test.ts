@@ -79,9 +79,9 @@ test('a weighted quorum is unknown if a mesh hides the followers', () => {
   assert.equal(scanOnce(meshed, { ensemble: createWeightedEnsemble(3, 1, 1) }).inQuorum, true);
   // Either follower completes the quorum.
   assert.equal(scanOnce(meshed, { ensemble: createWeightedEnsemble(2, 2, 1) }).inQuorum, true);
-  const asked = srvr({ ...SERVING, mode: 'leader' }, 0);
+  const queryResults = srvr({ ...SERVING, mode: 'leader' }, 0);
   const ensemble = createWeightedEnsemble(1, 3, 1);
-  assert.equal(scanOnce(meshed, { ensemble }, { asked }).inQuorum, true);
+  assert.equal(scanOnce(meshed, { ensemble }, { queryResults }).inQuorum, true);
 });
 
 test('a weighted quorum is unknown if it depends on an unknown address', () => {
@@ -93,12 +93,20 @@ test('a weighted quorum is unknown if it depends on an unknown address', () => {
 });
 
 test('isolation takes the weights into account', () => {
-  const asked = peers([silent(0, 2), silent(0, 0)]);
-  const partitioned = scanOnce(LEADER, { ensemble: createWeightedEnsemble(1, 3, 1) }, { asked });
+  const queryResults = peers([silent(0, 2), silent(0, 0)]);
+  const partitioned = scanOnce(
+    LEADER,
+    { ensemble: createWeightedEnsemble(1, 3, 1) },
+    { queryResults },
+  );
   assert.ok(listCodes(partitioned).includes('isolated'));
   assert.equal(partitioned.inQuorum, false);
   const both = peers([silent(0, 2), silent(0, 2)]);
-  const heavy = scanOnce(LEADER, { ensemble: createWeightedEnsemble(3, 1, 1) }, { asked: both });
+  const heavy = scanOnce(
+    LEADER,
+    { ensemble: createWeightedEnsemble(3, 1, 1) },
+    { queryResults: both },
+  );
   assert.ok(!listCodes(heavy).includes('isolated'));
 });
 

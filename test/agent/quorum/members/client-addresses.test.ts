@@ -23,7 +23,7 @@ function scanMaster(ensemble: Ensemble, listed: readonly string[], connected: re
   return scanOnce(
     [listens('*:6379'), listens('*:16379'), ...rows],
     { profile: redisCluster, ensemble },
-    { asked: { ...NO_QUERY_RESULTS, server } },
+    { queryResults: { ...NO_QUERY_RESULTS, server } },
   );
 }
 

@@ -39,12 +39,12 @@ function poll(before: QueryResults, status: ServerStatus, ...lists: unknown[]): 
   return rememberLeaderMembers({ ...before, server, ...peers([], new Map(answers)) });
 }
 
-function createContext(asked: QueryResults) {
-  return { asked, ensemble: listByAddress(...ALL), names: new Map(), podAddresses: [POD] };
+function createContext(queryResults: QueryResults) {
+  return { queryResults, ensemble: listByAddress(...ALL), names: new Map(), podAddresses: [POD] };
 }
 
-function findObservers(asked: QueryResults): string[] {
-  return [...listObservers('pod', createContext(asked))];
+function findObservers(queryResults: QueryResults): string[] {
+  return [...listObservers('pod', createContext(queryResults))];
 }
 
 const KNOWN = poll(NO_QUERY_RESULTS, FOLLOWER, listMembers(POD, PEER));
@@ -56,12 +56,12 @@ test("a follower uses the list of the leader's sidecar, but does not share it", 
 });
 
 test('a known list outlives an election, two leaders, and a leader of an older release', () => {
-  for (const asked of [
+  for (const queryResults of [
     poll(KNOWN, LEADERLESS),
     poll(KNOWN, FOLLOWER, listMembers(...ALL), listMembers(PEER)),
     poll(KNOWN, FOLLOWER, undefined),
   ])
-    assert.deepEqual(findObservers(asked), [OTHER]);
+    assert.deepEqual(findObservers(queryResults), [OTHER]);
   assert.deepEqual(findObservers(poll(NO_QUERY_RESULTS, FOLLOWER, undefined)), []);
 });
 
@@ -93,9 +93,9 @@ test('a list with an invalid entry or without a voter is ignored', () => {
 });
 
 test('a configured member that the leader omits is still polled, but has no vote', () => {
-  const asked = poll(NO_QUERY_RESULTS, FOLLOWER, [{ hosts: [PEER], voter: true }]);
+  const queryResults = poll(NO_QUERY_RESULTS, FOLLOWER, [{ hosts: [PEER], voter: true }]);
   assert.deepEqual(
-    listOtherMembers('pod', createContext(asked)).map(({ name, voter }) => [name, voter]),
+    listOtherMembers('pod', createContext(queryResults)).map(({ name, voter }) => [name, voter]),
     [
       [PEER, true],
       [OTHER, false],

@@ -35,7 +35,7 @@ for (const [profile, status] of [
           8,
           {
             names: new Map([['db-1.db.data.svc.cluster.local.', neighbor]]),
-            asked: { server: status && recordServerStatus(null, status, 0) },
+            queryResults: { server: status && recordServerStatus(null, status, 0) },
           },
         ),
         { profile, identity, ensemble },

@@ -38,16 +38,21 @@ const ALONE = { role: 'leader', members: [{ hosts: [POD], voter: true, self: tru
 const LEADS_THREE = { role: 'leader', inQuorum: true, quorum: { size: 3, votes: 2 } } as const;
 
 test('a server that lists only itself is unready while another member leads a quorum', () => {
-  const asked = ask(ALONE, LEADS_THREE);
-  const report = scanOnce(member(POD, 'leader'), {}, { asked });
+  const queryResults = ask(ALONE, LEADS_THREE);
+  const report = scanOnce(member(POD, 'leader'), {}, { queryResults });
   // The other sidecars would take a shorter list for the list before a scale-up.
   assert.deepEqual([report.ready, report.quorum.size], [false, 3]);
 });
 
 test('the last member after a scale-down is ready, and keeps asking the configured members', () => {
-  const asked = { ...ask(ALONE), ...peers([silent(0, 9), silent(0, 9)]) };
-  assert.equal(scanOnce(member(POD, 'leader'), {}, { asked }).ready, true);
-  const context = { asked, ensemble: ONE_SHOT.ensemble, names: new Map(), podAddresses: [POD] };
+  const queryResults = { ...ask(ALONE), ...peers([silent(0, 9), silent(0, 9)]) };
+  assert.equal(scanOnce(member(POD, 'leader'), {}, { queryResults }).ready, true);
+  const context = {
+    queryResults,
+    ensemble: ONE_SHOT.ensemble,
+    names: new Map(),
+    podAddresses: [POD],
+  };
   assert.deepEqual(
     listOtherMembers('pod', context).map(({ name }) => name),
     [PEER, OTHER],
@@ -62,14 +67,16 @@ test('a voter that a reconfiguration added is ready although a sidecar has the o
     .map((name) => ({ name, status: 'linked' as const, reach: null, addresses: [name] }));
   const leader = { ...LEADS_THREE, voters: old, peers: { entries, isWhole: true } };
   const isReady = (isMemberListDynamic: boolean) =>
-    scanOnce(LEARNER, { ensemble }, { asked: ask({ isMemberListDynamic }, leader) }).ready;
+    scanOnce(LEARNER, { ensemble }, { queryResults: ask({ isMemberListDynamic }, leader) }).ready;
   assert.deepEqual([isReady(true), isReady(false)], [true, false]);
 });
 
 test('a standalone server is ready if it says so, and otherwise the remedy names the option', () => {
   const settings = { ensemble: { kind: 'unset' } } as const;
-  const asked = scanOnce([listens('*:2181')], settings, { asked: ask({ role: 'standalone' }) });
-  assert.deepEqual([asked.ready, listCodes(asked)], [true, []]);
+  const queryResults = scanOnce([listens('*:2181')], settings, {
+    queryResults: ask({ role: 'standalone' }),
+  });
+  assert.deepEqual([queryResults.ready, listCodes(queryResults)], [true, []]);
   const { certainty, remedy } = getFinding(
     scanOnce([listens('*:2181')], settings),
     'peer-port-closed',
@@ -101,7 +108,7 @@ test('without a size, a standalone server is ready only if DNS shows no other po
       const status = createServerStatus('serving', { role: 'standalone' });
       return {
         ...step,
-        asked: { server: { status, atMs: step.atMs ?? 0, consecutive: 9, stalledMs: 0 } },
+        queryResults: { server: { status, atMs: step.atMs ?? 0, consecutive: 9, stalledMs: 0 } },
       };
     });
     const report = getLastReport(steps, { ensemble, identity, podName: pod });

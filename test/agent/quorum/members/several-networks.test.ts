@@ -57,9 +57,9 @@ function moveFollowers(connections: readonly Socket[]): Report {
 }
 
 test("the server's member list identifies a follower on the second network", () => {
-  const asked = ask(parseMembershipZnode(CONFIG).members);
+  const queryResults = ask(parseMembershipZnode(CONFIG).members);
   for (const podAddresses of [ALL_ADDRESSES, [LEADER]]) {
-    const report = scanOnce(ON_BOTH_NETWORKS, SETTINGS, { asked, podAddresses });
+    const report = scanOnce(ON_BOTH_NETWORKS, SETTINGS, { queryResults, podAddresses });
     assert.deepEqual([report.ready, report.quorum.margin, listProblems(report)], [true, 1, []]);
     assert.deepEqual(
       report.peers.map(({ name, addresses, status }) => [name, addresses, status]),
@@ -73,15 +73,15 @@ test("the server's member list identifies a follower on the second network", () 
 
 test('a follower that is connected over both networks has one vote', () => {
   const rows = [...LISTENERS, ON_FIRST_NETWORK[0], ON_SECOND_NETWORK[0]];
-  const asked = ask(parseMembershipZnode(CONFIG).members);
-  const report = scanOnce(rows, SETTINGS, { asked, podAddresses: [LEADER] });
+  const queryResults = ask(parseMembershipZnode(CONFIG).members);
+  const report = scanOnce(rows, SETTINGS, { queryResults, podAddresses: [LEADER] });
   assert.deepEqual([report.quorum.votes, listProblems(report)], [2, ['peer-missing']]);
 });
 
 test('a further address can be a host name', () => {
   const { members } = parseMembershipZnode(CONFIG.replace('10.78.2.10', 'zk-1.storage'));
   const names = new Map([['zk-1.storage', published(0, '10.78.2.10')]]);
-  const overrides = { asked: ask(members), names, podAddresses: [LEADER] };
+  const overrides = { queryResults: ask(members), names, podAddresses: [LEADER] };
   assert.deepEqual(listProblems(scanOnce(ON_BOTH_NETWORKS, SETTINGS, overrides)), []);
 });
 
@@ -92,7 +92,7 @@ test('an outdated address beside a host name is not added to a member', () => {
     self: false,
   }));
   const names = new Map([['db-0.db', published(0, FIRST)]]);
-  const overrides = { asked: ask(members), names, podAddresses: [LEADER] };
+  const overrides = { queryResults: ask(members), names, podAddresses: [LEADER] };
   assert.deepEqual(scanOnce(LISTENERS, SETTINGS, overrides).peers[0]?.addresses, [FIRST]);
 });
 

@@ -39,7 +39,7 @@ function scan(
   const { inQuorum, quorum } = scanOnce(
     [...profile.ports.map(({ ports }) => listens(`*:${ports[0]}`)), ...connections],
     { profile, ensemble: { kind: 'unset' } },
-    { asked: { server }, podAddresses: [POD] },
+    { queryResults: { server }, podAddresses: [POD] },
   );
   return [inQuorum, quorum.size];
 }

@@ -83,9 +83,9 @@ test('a server that is not serving yet stays ready during bootstrap so that its 
   const zk = startSidecar();
   zk.scan(30_000, ALONE, withOwnDnsAnswer(unpublished(30_000, 0)));
   for (let nowMs = 31_000; nowMs < 45_000; nowMs += 1_000) {
-    const asked = srvr({ kind: 'not-serving' }, nowMs);
+    const queryResults = srvr({ kind: 'not-serving' }, nowMs);
     assert.equal(
-      zk.scan(nowMs, LEARNER, { ...withOwnDnsAnswer(published(31_000, A)), asked }).ready,
+      zk.scan(nowMs, LEARNER, { ...withOwnDnsAnswer(published(31_000, A)), queryResults }).ready,
       true,
     );
   }

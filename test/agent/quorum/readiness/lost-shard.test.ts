@@ -77,7 +77,7 @@ function loseShard(outage: Outage) {
     scans.scan(atMs, sockets, {
       names: lookUpNames(status.state === 'serving' ? { missing: outage.missing } : outage, atMs),
       podAddresses: [LOCAL],
-      asked: {
+      queryResults: {
         ...peers([], new Map(reportsOfPeers)),
         server: { status, atMs, consecutive: 3, stalledMs: 0 },
       },
@@ -130,7 +130,10 @@ function returnEmpty(reportOfPeer: Report | null) {
     scans.scan(atMs, LISTENERS, {
       names: lookUpNames(outage, atMs),
       podAddresses: [MOVED],
-      asked: { ...peers([], answers), server: { status, atMs, consecutive: 3, stalledMs: 0 } },
+      queryResults: {
+        ...peers([], answers),
+        server: { status, atMs, consecutive: 3, stalledMs: 0 },
+      },
     });
   return scans.last().report;
 }

@@ -75,14 +75,14 @@ test('a serving status grants readiness immediately, and readiness outlasts the 
   const zk = startScans();
   zk.scan(0, LEARNER);
   zk.scan(1_000, LEARNER);
-  assert.equal(zk.scan(2_000, LEARNER, { asked: srvr(SERVING, 2_000) }).ready, true);
+  assert.equal(zk.scan(2_000, LEARNER, { queryResults: srvr(SERVING, 2_000) }).ready, true);
   assert.equal(zk.scan(3_000, LEARNER).ready, true);
 });
 
 test('a server status from before the member joined is ignored', () => {
   const zk = startScans();
-  zk.scan(2_500, LEARNER, { asked: srvr(SERVING, 2_000) });
-  assert.equal(zk.scan(3_500, LEARNER, { asked: srvr(SERVING, 2_000) }).ready, false);
+  zk.scan(2_500, LEARNER, { queryResults: srvr(SERVING, 2_000) });
+  assert.equal(zk.scan(3_500, LEARNER, { queryResults: srvr(SERVING, 2_000) }).ready, false);
 });
 
 const NAMES = listByName('zk-0', 'zk-1', 'zk-2');
@@ -174,8 +174,8 @@ for (const [how, changes] of [
     const zk = startScans(changes);
     let report = zk.scan(0, LEADER);
     for (let nowMs = 1_000; nowMs <= 60_000; nowMs += 1_000) {
-      const asked = srvr({ kind: 'not-serving' }, nowMs);
-      report = zk.scan(nowMs, LEADER, { asked });
+      const queryResults = srvr({ kind: 'not-serving' }, nowMs);
+      report = zk.scan(nowMs, LEADER, { queryResults });
     }
     assert.equal(report.ready, true);
     assert.ok(!listCodes(report).includes('srvr-disagrees'));
@@ -184,8 +184,8 @@ for (const [how, changes] of [
   test(`a follower that is not serving is unready even if ${how}`, () => {
     const zk = startScans(changes);
     for (let nowMs = 0; nowMs <= 60_000; nowMs += 1_000) {
-      const asked = srvr({ kind: 'not-serving' }, nowMs);
-      assert.equal(zk.scan(nowMs, LEARNER, { asked }).ready, false);
+      const queryResults = srvr({ kind: 'not-serving' }, nowMs);
+      assert.equal(zk.scan(nowMs, LEARNER, { queryResults }).ready, false);
     }
   });
 }
@@ -193,7 +193,7 @@ for (const [how, changes] of [
 test('the leaderServes option takes precedence over the members file', () => {
   const zk = startScans({ leaderServes: true, ensemble: createNonServingLeaderEnsemble() });
   for (let nowMs = 0; nowMs <= 60_000; nowMs += 1_000) {
-    const asked = srvr({ kind: 'not-serving' }, nowMs);
-    assert.equal(zk.scan(nowMs, LEADER, { asked }).ready, false);
+    const queryResults = srvr({ kind: 'not-serving' }, nowMs);
+    assert.equal(zk.scan(nowMs, LEADER, { queryResults }).ready, false);
   }
 });

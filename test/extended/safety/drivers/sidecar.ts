@@ -61,7 +61,7 @@ export function startSidecar(environment: SidecarEnvironment): Sidecar {
   const readTable = createTableReader(profile, environment.hasNetlink);
   const reportListeners: ((report: Report) => void)[] = [];
   const intervals = new Set<() => void>();
-  let asked: QueryResults = NO_QUERY_RESULTS;
+  let queryResults: QueryResults = NO_QUERY_RESULTS;
   let names: DnsAnswers = new Map();
   let state = STATE_BEFORE_FIRST_SCAN;
   let report = assessMemberHealth(
@@ -70,7 +70,7 @@ export function startSidecar(environment: SidecarEnvironment): Sidecar {
     settings,
   ).report;
 
-  const getContext = () => ({ asked, names, podAddresses, ensemble: settings.ensemble });
+  const getContext = () => ({ queryResults, names, podAddresses, ensemble: settings.ensemble });
   const listOthers = () => listOtherMembers(podName, getContext());
   function publish(next: Report): void {
     report = next;
@@ -78,12 +78,12 @@ export function startSidecar(environment: SidecarEnvironment): Sidecar {
   }
 
   const pollServer = createServerPolling(profile, environment, (results) => {
-    asked = rememberLeaderMembers({ ...asked, ...results });
+    queryResults = rememberLeaderMembers({ ...queryResults, ...results });
   });
   const electionDependencies = {
     clock,
     report: () => report,
-    asked: () => asked,
+    getQueryResults: () => queryResults,
     listOtherMembers: listOthers,
     probePort: async (address: string) => environment.probePort(address, 'election'),
     isBlocked: async (address: string) => environment.probePort(address, 'election') === 'silent',
@@ -99,7 +99,7 @@ export function startSidecar(environment: SidecarEnvironment): Sidecar {
     refreshEnvoy: async () => {},
     report: () => report,
     onReport: (listener: (report: Report) => void) => reportListeners.push(listener),
-    asked: () => asked,
+    getQueryResults: () => queryResults,
     observers: () => listObservers(podName, getContext()),
     publish: (stopping: ShutdownRequestStatus) => publish({ ...report, stopping }),
     wallClock: () => new Date(EPOCH_MS + clock()),
@@ -125,8 +125,13 @@ export function startSidecar(environment: SidecarEnvironment): Sidecar {
           toPeerResponse(environment.requestPeerView(address)),
         ]),
       );
-    const answer = await pollPeers(dependencies, query, PROBE_PORT, asked.peers?.answer ?? null);
-    asked = rememberLeaderMembers({ ...asked, peers: { answer, atMs: clock() } });
+    const answer = await pollPeers(
+      dependencies,
+      query,
+      PROBE_PORT,
+      queryResults.peers?.answer ?? null,
+    );
+    queryResults = rememberLeaderMembers({ ...queryResults, peers: { answer, atMs: clock() } });
   }
 
   return {
@@ -135,7 +140,7 @@ export function startSidecar(environment: SidecarEnvironment): Sidecar {
       names = resolveNames(environment);
       if (queries.server) await pollServer(hasChanged);
       if (queries.peers) await pollOtherSidecars();
-      const overrides = { nowMs: clock(), names, podAddresses, asked, awakeSinceMs };
+      const overrides = { nowMs: clock(), names, podAddresses, queryResults, awakeSinceMs };
       const assessment = assessMemberHealth(observe(table, overrides), state, settings);
       state = assessment.state;
       publish({ ...assessment.report, stopping: report.stopping });

@@ -197,7 +197,7 @@ function explainPlainText(
   { observation }: Evaluation,
 ): CauseAndRemedy {
   const { kind, rule } = sending;
-  const withoutSidecar = [...(observation.asked.peers?.answer.answers ?? [])].flatMap(
+  const withoutSidecar = [...(observation.queryResults.peers?.answer.answers ?? [])].flatMap(
     ([name, answer]) => (answer.kind === 'answered' && answer.report.mesh === 'none' ? [name] : []),
   );
   if (kind === 'past') {

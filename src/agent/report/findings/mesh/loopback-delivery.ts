@@ -52,7 +52,7 @@ const MIN_CLOSED_ATTEMPTS = 3;
 export function getEnvoyStatus({
   observation,
 }: Evaluation): Extract<EnvoyResponse, { kind: 'answered' }> | null {
-  const answer = observation.asked.envoy?.answer;
+  const answer = observation.queryResults.envoy?.answer;
   return answer?.kind === 'answered' ? answer : null;
 }
 

@@ -59,7 +59,7 @@ function isDisconnectedFromAllPeers(evaluation: Evaluation): boolean {
  * unencrypted connections if they require mutual TLS.
  */
 function detectMissingSidecar(evaluation: Evaluation): FindingWithoutSeverity | null {
-  const answers = [...(evaluation.observation.asked.peers?.answer.answers ?? [])];
+  const answers = [...(evaluation.observation.queryResults.peers?.answer.answers ?? [])];
   const inMesh = answers.flatMap(([name, answer]) =>
     answer.kind === 'answered' && !WITHOUT_PROXY.has(answer.report.mesh ?? 'none') ? [name] : [],
   );

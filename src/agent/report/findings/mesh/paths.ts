@@ -16,7 +16,7 @@ import { detectMeshMisconfigurations } from './config.ts';
 import { getEnvoyStatus, PROXY_CONFIGURATION_EVIDENCE } from './loopback-delivery.ts';
 
 export function describeMeshPaths(evaluation: Evaluation): Report['quorum']['meshPaths'] {
-  const { envoy, meshTest, leaderPortTest } = evaluation.observation.asked;
+  const { envoy, meshTest, leaderPortTest } = evaluation.observation.queryResults;
   const { leaderPort, requestsTest } = leaderPortTest ?? {};
   if (!envoy && !meshTest && !leaderPort && !requestsTest) return undefined;
   return {
@@ -27,7 +27,7 @@ export function describeMeshPaths(evaluation: Evaluation): Report['quorum']['mes
 }
 
 function describeConfiguration(evaluation: Evaluation): NonNullable<Report['quorum']['meshPaths']> {
-  const { envoy, meshTest = null } = evaluation.observation.asked;
+  const { envoy, meshTest = null } = evaluation.observation.queryResults;
   const failedPeers = [...(meshTest?.failedPeers ?? [])];
   if (hasKnownFault(evaluation)) return { configuration: 'failed', failedPeers };
   // The peers would otherwise call a stop safe while this member repeats a failed test.
@@ -50,7 +50,7 @@ function hasKnownFault(evaluation: Evaluation): boolean {
 /** Reports the paths on which test connections fail, unless the configuration already explains why. */
 export function detectFailedMeshPaths(evaluation: Evaluation): FindingWithoutSeverity | null {
   const { observation, settings, members, size, majority, quorumStatus } = evaluation;
-  const failed = observation.asked.meshTest?.failedPeers ?? [];
+  const failed = observation.queryResults.meshTest?.failedPeers ?? [];
   const port = getTestedPort(settings.profile);
   if (port === null || failed.length === 0 || hasKnownFault(evaluation)) return null;
   const path = `port ${port} of ${formatNameList(failed.map(createNameShortener(members)))}`;
@@ -81,7 +81,7 @@ export function detectFailedLeaderPath({
   observation,
   quorumStatus,
 }: Evaluation): FindingWithoutSeverity | null {
-  const { leaderPortTest, meshTest } = observation.asked;
+  const { leaderPortTest, meshTest } = observation.queryResults;
   const port = quorumStatus.role === 'learner' ? quorumStatus.leader?.port : undefined;
   if (port === undefined || !leaderPortTest?.isConfirmed || meshTest?.failedPeers.length)
     return null;
@@ -99,7 +99,7 @@ export function detectFailedLeaderPath({
 
 /** Warns in advance of the settings for which a stop would wait, because no test can verify them. */
 export function detectUnverifiedMeshPath(evaluation: Evaluation): FindingWithoutSeverity | null {
-  const { envoy, meshTest } = evaluation.observation.asked;
+  const { envoy, meshTest } = evaluation.observation.queryResults;
   if (meshTest?.failedPeers.length !== 0) return null;
   const outcome = checkProxyConfiguration(envoy?.answer, evaluation.settings.profile, true);
   if (!blocksStop(outcome) || hasKnownFault(evaluation)) return null;
@@ -123,7 +123,7 @@ export function detectBlockedElectionPorts({
   settings,
   members,
 }: Evaluation): FindingWithoutSeverity | null {
-  const { blockedElectionPorts: failed = [] } = observation.asked;
+  const { blockedElectionPorts: failed = [] } = observation.queryResults;
   if (failed.length === 0) return null;
   const path = `port ${getTestedPort(settings.profile)} of ${formatNameList(failed.map(createNameShortener(members)))}`;
   return {

@@ -37,7 +37,7 @@ export function explainLossesInTurn(evaluation: Evaluation): CauseAndRemedy | nu
 
 /** A network that rejects packets leaves no socket, so only the errors of the sidecar's own requests show it. */
 export function explainMissingRoutes({ peers, observation }: Evaluation): CauseAndRemedy | null {
-  const answers = observation.asked.peers?.answer.answers;
+  const answers = observation.queryResults.peers?.answer.answers;
   const missing = peers.filter(({ status }) => status !== 'linked');
   if (missing.length === 0 || missing.some(({ name }) => answers?.get(name)?.kind !== 'no-route'))
     return null;
@@ -143,7 +143,7 @@ export function explainOneWayLinks(evaluation: Evaluation): CauseAndRemedy | nul
  */
 export function explainRefusedSidecarRequests(evaluation: Evaluation): CauseAndRemedy | null {
   const { peers, observation } = evaluation;
-  const results = observation.asked.peers?.answer;
+  const results = observation.queryResults.peers?.answer;
   const areAllRejected =
     peers.length > 1 &&
     peers.every(

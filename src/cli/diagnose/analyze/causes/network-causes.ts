@@ -210,9 +210,9 @@ function groupConnectedMembers(
 }
 
 const REACHABILITY: Readonly<Record<NetworkPath['kind'], PairReachability>> = {
-  connected: 'meet',
-  cut: 'cut',
-  'one-way': 'cut-by-one',
+  connected: 'reachable',
+  cut: 'unreachable',
+  'one-way': 'unreachable-by-one',
   'half-open': 'unknown',
   'not-connected': 'unknown',
   unknown: 'unknown',
@@ -233,7 +233,10 @@ export function findPartialPartitionCause(
   const partition = findPartialPartition(pairs);
   // Report a partial network partition only if some pair of members loses packets in both
   // directions (`cut`). The caller reports one-way packet loss separately.
-  if (partition === null || !partition.pairs.some(({ reachability }) => reachability === 'cut')) {
+  if (
+    partition === null ||
+    !partition.pairs.some(({ reachability }) => reachability === 'unreachable')
+  ) {
     return { causes: [], paths: [] };
   }
   const cut = partition.pairs.map(({ between }) => between);
