@@ -11,7 +11,7 @@ import { SCAN_ERRORS } from '../../src/common/model/agent-view.ts';
 import { PROFILES } from '../../src/systems/index.ts';
 import { invoke } from '../agent/config/invocation.ts';
 import { deployFolder } from '../deploy/render.ts';
-import { readAnchors, readLinks, readSections } from '../deploy/runbook.ts';
+import { buildAnchor, readAnchors, readLinks, readSections } from '../deploy/runbook.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 const readme = readPage('README.md');
@@ -81,7 +81,10 @@ test('every option that the pages name exists', () => {
     'version',
     'show',
   ];
-  for (const page of [readme, reference, contributing]) {
+  const others = ['CLI', 'DIAGNOSE', 'LIMITS', 'OPERATIONS'].map((name) =>
+    readPage(`deploy/${name}.md`),
+  );
+  for (const page of [readme, reference, contributing, ...others]) {
     for (const name of allMatches(page, /`--([a-z-]+)/g)) assert.ok(names.includes(name), name);
   }
   const variables = allMatches(readme + reference, /\bQUORUM_PROBE_([A-Z_]+)/g);
@@ -102,6 +105,24 @@ for (const page of PAGES) {
     }
   });
 }
+
+test('every page and section that the program or a manifest names exists', () => {
+  const manifests = readdirSync(deployFolder, { recursive: true, encoding: 'utf8' })
+    .filter((path) => /\.(?:yaml|tmpl)$/.test(path))
+    .map((path) => readPage(`deploy/${path}`));
+  const references = [sources, ...manifests]
+    .join('\n')
+    .matchAll(/(?:"([A-Z][\w ]+)" (?:in|of) )?(?:deploy|\.\.)\/([A-Z-]+\.md)(?:#([\w-]+))?/g);
+  const sections = [...references].map(([, heading, page = '', anchor]) => ({
+    page,
+    anchor: heading === undefined ? anchor : buildAnchor(heading),
+  }));
+  assert.ok(sections.some(({ anchor }) => anchor === 'moving-to-orderedready'));
+  for (const { page, anchor } of sections) {
+    const anchors = readAnchors(page);
+    assert.ok(anchor === undefined || anchors.includes(anchor), `${page}#${anchor}`);
+  }
+});
 
 test('every endpoint that the sources serve is in the reference, and no other', () => {
   const served = allMatches(sources, /(?:\brouter|\bapp|\s)\.get\(\s*'(\/[^']*)'/g);

@@ -192,6 +192,28 @@ test('browsers get runbook pages with working links and the names of this pod', 
   }
 });
 
+for (const [accept, link] of [
+  ['text/html', /(?<=href=")(?!https?:|#|data:|\.\.\/)[^"]*/g],
+  ['text/plain', /(?<=[^\\]\]\()(?!https?:)[^)]*/g],
+] as const)
+  test(`as ${accept}, no runbook entry refers to a file that the sidecar does not serve`, async (t) => {
+    const { url } = await serve(t);
+    const addresses = new Set([`${url}/runbook/`]);
+    for (const address of addresses) {
+      const response = await fetch(address, { headers: { accept } });
+      const text = await response.text();
+      assert.equal(response.status, 200, address);
+      // The other pages of the manual also name files to install.
+      if (address.endsWith('.md')) continue;
+      assert.doesNotMatch(text, /(?<![\w./-])deploy\/|in the source code/, address);
+      for (const target of text.match(link) ?? []) {
+        assert.doesNotMatch(target, /^#/, address);
+        addresses.add(new URL(target.replace(/#.*/, ''), address).href);
+      }
+    }
+    assert.ok(addresses.size > 200);
+  });
+
 test('every link on a runbook page works, even after a wrong name or a trailing slash', async (t) => {
   const { url } = await serve(t);
   const open = (target: string | URL) => fetch(target, { headers: { accept: 'text/html' } });

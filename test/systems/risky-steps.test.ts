@@ -380,6 +380,7 @@ const TESTED_STEPS: readonly TestedStep[] = [
       'src/systems/redis-cluster/profile.ts',
       'src/cli/diagnose/problems/cause-remedies.ts',
       'runbook: cluster-not-created',
+      'src/systems/redis-cluster/notes.ts',
       'deploy/PROFILES.md',
     ],
     runBy: { 'test/extended/lab/systems/redis/redis.ts': "'--cluster', 'create'" },

@@ -9,6 +9,7 @@ import { renderLoginAdvice, renderTemplateSteps } from './remedies-markdown.ts';
 import { renderMonitoringContainer, renderReadinessFields } from './statefulset-markdown.ts';
 import {
   renderDistributions,
+  renderNotesOfSystems,
   renderOperators,
   renderSystems,
   renderSystemsWithoutQuorum,
@@ -30,6 +31,7 @@ export const GENERATED_BLOCKS: readonly GeneratedBlock[] = [
   { page: 'deploy/MONITORING.md', name: 'page-route', text: renderPageRoute() },
   { page: 'deploy/PROFILES.md', name: 'systems', text: renderSystems() },
   { page: 'deploy/PROFILES.md', name: 'distributions', text: renderDistributions() },
+  { page: 'deploy/PROFILES.md', name: 'notes', text: renderNotesOfSystems() },
   { page: 'deploy/RECIPES.md', name: 'operators', text: renderOperators() },
   { page: 'deploy/CLI.md', name: 'listings', text: renderListingFormats() },
   { page: 'deploy/REFERENCE.md', name: 'options', text: renderOptions() },

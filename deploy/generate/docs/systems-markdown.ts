@@ -1,4 +1,4 @@
-import { OPERATORS } from '../../../src/systems/cli.ts';
+import { CLI_RULES, OPERATORS } from '../../../src/systems/cli.ts';
 import { PROFILES, SYSTEMS } from '../../../src/systems/index.ts';
 import { code, renderTable } from './markdown-table.ts';
 
@@ -40,6 +40,17 @@ export function renderSystems(): string {
       },
     ),
   );
+}
+
+/** Describes each system. `explain` finds these sections by their headings. */
+export function renderNotesOfSystems(): string {
+  const toList = (items: readonly string[]) => items.map((item) => `- ${item}\n`).join('');
+  return [...CLI_RULES]
+    .map(
+      ([name, { notes }]) =>
+        `### ${name}\n\n${notes.readiness}\n\n**Logins:**\n\n${toList(notes.logins)}\n**Limits:**\n\n${toList(notes.limits)}`,
+    )
+    .join('\n');
 }
 
 /** Lists the distributions that use non-default ports. */

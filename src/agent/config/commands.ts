@@ -122,13 +122,15 @@ export const COMMAND_HELP: Readonly<Record<Command, CommandHelp>> = {
     ],
   },
   explain: {
-    purpose: 'Print what a code or an alert means and what to do about it, or list all codes.',
+    purpose: 'Explain a code, an alert, a metric, a term or a system, or list all codes.',
     usage: 'quorum-probe explain [CODE] [--profile-file FILE]',
     exitCodes: '0 success, 2 unknown code or bad usage',
-    note: "CODE is a finding of the sidecar, an alert name, a cause that diagnose reports, a refusal of rollout, or the code of an error in a server's log. The name of a built-in profile prints how to recover that system. The command needs no cluster.",
+    note: "CODE is a finding of the sidecar, an alert name, a cause that diagnose reports, a refusal of rollout, or the code of an error in a server's log. It can also be a metric or a term of the glossary. The name of a built-in profile prints how to recover that system, and its logins and limits. The command needs no cluster.",
     examples: [
       ['Explain a finding.', 'quorum-probe explain no-quorum'],
       ['Explain an alert.', 'quorum-probe explain QuorumLost'],
+      ['Explain a metric.', 'quorum-probe explain quorum_probe_in_quorum'],
+      ['List the terms of the glossary.', 'quorum-probe explain glossary'],
       ['List all codes.', 'quorum-probe explain'],
       [
         'Explain a log code of a custom profile.',

@@ -34,10 +34,12 @@ const converter = new Marked({
     },
     link({ href, tokens }) {
       const label = this.parser.parseInline(tokens);
-      const target = href.replace(/^#/, '');
-      if (label.toLowerCase() === target.toLowerCase()) return label;
-      if (href.startsWith('#')) return `${label} (see "explain ${target}")`;
-      return href.startsWith(label) ? href : `${label} (see ${href})`;
+      const [, entry] = /^(?:RUNBOOK\.md)?#(.*)/.exec(href) ?? [];
+      if (entry !== undefined)
+        return label.toLowerCase() === entry ? label : `${label} (see "explain ${entry}")`;
+      // The other links lead to a website or to a page beside the runbook.
+      const target = /^https?:/.test(href) ? href : `deploy/${href}`;
+      return href.startsWith(label) ? target : `${label} (see ${target})`;
     },
     strong({ tokens }) {
       return this.parser.parseInline(tokens);

@@ -58,6 +58,11 @@ function appendSection(first: RunbookSection, second: RunbookSection): RunbookSe
   return { ...first, markdown: `${first.markdown.trimEnd()}\n\n${getSectionBody(second)}\n\n` };
 }
 
+/** Returns true if an entry has commands that need the definitions of the chapter `SETUP_ANCHOR`. */
+export function needsSetup({ anchor, markdown }: RunbookSection): boolean {
+  return anchor !== SETUP_ANCHOR && /```sh|\$[A-Z]{3}/.test(markdown);
+}
+
 /** Creates a section that links to every entry. */
 export function createIndex({ groups }: Runbook): RunbookSection {
   const lists = groups.map(({ title, subsections }) => {

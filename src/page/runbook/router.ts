@@ -2,7 +2,7 @@ import { type Request, type Response, Router } from 'express';
 import type { Profile } from '../../common/model/profile.ts';
 import type { Report } from '../../common/model/report.ts';
 import { sendHtml } from '../send-html.ts';
-import { createIndex, loadRunbook, type Runbook, SETUP_ANCHOR } from './lookup.ts';
+import { createIndex, loadRunbook, needsSetup, type Runbook, SETUP_ANCHOR } from './lookup.ts';
 import { createSection, type RunbookSection, readManualPage } from './sections.ts';
 
 interface RunbookRouterDependencies {
@@ -46,7 +46,7 @@ export function createRunbookRouter({
         runbook === null ? 'the runbook is not installed' : '/runbook lists the valid names';
       response.type('text/plain').send(`runbook section not found; ${reason}\n`);
     } else {
-      response.type('text/plain').send(section.markdown);
+      response.type('text/plain').send(formatServedMarkdown(section));
     }
   }
 
@@ -73,6 +73,15 @@ export function createRunbookRouter({
     await sendSection(request, response, (loaded) => manualPage ?? loaded.find(code));
   });
   return router;
+}
+
+/** Each entry has an address of its own, so a link to an anchor of RUNBOOK.md must lead to that address. */
+function formatServedMarkdown(section: RunbookSection): string {
+  if (section.isManualPage) return section.markdown.replace(/\]\(RUNBOOK\.md#?/g, '](./');
+  const setupHint = needsSetup(section)
+    ? `The commands use the variables and shell functions in [Start here](#${SETUP_ANCHOR}).\n`
+    : '';
+  return (section.markdown + setupHint).replace(/(?<!\\)\]\(#/g, '](./');
 }
 
 function prefersHtml(request: Request): boolean {

@@ -1,6 +1,7 @@
 import { HOST_PATTERN } from '../shared/detection.ts';
 import { ON, PASSWORD } from '../shared/logins.ts';
 import type { System } from '../shared/system.ts';
+import { CASSANDRA_NOTES } from './notes.ts';
 
 export const CASSANDRA_CLI: System['cli'] = {
   detection: {
@@ -52,4 +53,5 @@ export const CASSANDRA_CLI: System['cli'] = {
   membersShareLogin: false,
   operators: [],
   unsupportedKinds: ['CassandraDatacenter', 'K8ssandraCluster'],
+  notes: CASSANDRA_NOTES,
 };

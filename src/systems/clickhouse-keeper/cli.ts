@@ -2,6 +2,7 @@ import { HOST_PATTERN } from '../shared/detection.ts';
 import { matchPath, TCP_CHECK } from '../shared/liveness.ts';
 import type { System } from '../shared/system.ts';
 import { FOUR_LETTER_CHECKS } from '../zookeeper/cli.ts';
+import { CLICKHOUSE_KEEPER_NOTES } from './notes.ts';
 import { CLICKHOUSE_KEEPER_OPERATORS } from './operators.ts';
 
 export const CLICKHOUSE_KEEPER_CLI: System['cli'] = {
@@ -38,4 +39,5 @@ export const CLICKHOUSE_KEEPER_CLI: System['cli'] = {
   membersShareLogin: false,
   operators: CLICKHOUSE_KEEPER_OPERATORS,
   unsupportedKinds: ['ClickHouseKeeper', 'KeeperCluster'],
+  notes: CLICKHOUSE_KEEPER_NOTES,
 };

@@ -1,6 +1,7 @@
 import { HOST_PATTERN } from '../shared/detection.ts';
 import { TCP_CHECK } from '../shared/liveness.ts';
 import type { System } from '../shared/system.ts';
+import { CONSUL_NOTES } from './notes.ts';
 
 export const CONSUL_CLI: System['cli'] = {
   detection: {
@@ -54,4 +55,5 @@ export const CONSUL_CLI: System['cli'] = {
   membersShareLogin: false,
   operators: [],
   unsupportedKinds: [],
+  notes: CONSUL_NOTES,
 };

@@ -3,6 +3,7 @@ import { TCP_CHECK } from '../shared/liveness.ts';
 import type { AccessRule } from '../shared/logins.ts';
 import { OFF, ON, PASSWORD, SET } from '../shared/logins.ts';
 import type { System } from '../shared/system.ts';
+import { ELASTICSEARCH_NOTES } from './notes.ts';
 import { ELASTICSEARCH_OPERATORS } from './operators.ts';
 
 export const USES_PEM = /_TLS_USE_PEM=(?:true|yes)$/m;
@@ -97,4 +98,5 @@ export const ELASTICSEARCH_CLI: System['cli'] = {
   membersShareLogin: false,
   operators: ELASTICSEARCH_OPERATORS,
   unsupportedKinds: [],
+  notes: ELASTICSEARCH_NOTES,
 };

@@ -2,6 +2,7 @@ import { HOST_PATTERN } from '../shared/detection.ts';
 import { matchPath } from '../shared/liveness.ts';
 import { PASSWORD } from '../shared/logins.ts';
 import type { System } from '../shared/system.ts';
+import { ETCD_NOTES } from './notes.ts';
 import { listUnstartedVoterSteps } from './voters.ts';
 
 const ETCD_CA = /^(?:etcd\.|client\.transport\.security\.)?trusted\.ca\.file$/;
@@ -76,5 +77,6 @@ export const ETCD_CLI: System['cli'] = {
   membersShareLogin: false,
   operators: [],
   unsupportedKinds: ['EtcdCluster', 'Milvus'],
+  notes: ETCD_NOTES,
   listUnstartedVoterSteps,
 };

@@ -1,5 +1,6 @@
 import { HOST_PATTERN } from '../shared/detection.ts';
 import type { System } from '../shared/system.ts';
+import { GALERA_NOTES } from './notes.ts';
 
 export const GALERA_CLI: System['cli'] = {
   detection: {
@@ -50,4 +51,5 @@ export const GALERA_CLI: System['cli'] = {
   membersShareLogin: false,
   operators: [],
   unsupportedKinds: ['MariaDB', 'PerconaXtraDBCluster'],
+  notes: GALERA_NOTES,
 };

@@ -1,4 +1,5 @@
 import type { System } from '../shared/system.ts';
+import { HAZELCAST_NOTES } from './notes.ts';
 
 export const HAZELCAST_CLI: System['cli'] = {
   detection: {
@@ -22,4 +23,5 @@ export const HAZELCAST_CLI: System['cli'] = {
   membersShareLogin: false,
   operators: [],
   unsupportedKinds: ['Hazelcast'],
+  notes: HAZELCAST_NOTES,
 };

@@ -1,5 +1,6 @@
 import { HOST_PATTERN } from '../shared/detection.ts';
 import type { System } from '../shared/system.ts';
+import { KAFKA_KRAFT_NOTES } from './notes.ts';
 import { KAFKA_KRAFT_OPERATORS } from './operators.ts';
 
 export const KAFKA_KRAFT_CLI: System['cli'] = {
@@ -76,4 +77,5 @@ export const KAFKA_KRAFT_CLI: System['cli'] = {
   membersShareLogin: false,
   operators: KAFKA_KRAFT_OPERATORS,
   unsupportedKinds: ['Kafka', 'KafkaCluster'],
+  notes: KAFKA_KRAFT_NOTES,
 };

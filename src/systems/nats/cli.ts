@@ -2,6 +2,7 @@ import { HOST_PATTERN } from '../shared/detection.ts';
 import { matchPath, TCP_CHECK } from '../shared/liveness.ts';
 import { PORT } from '../shared/logins.ts';
 import type { System } from '../shared/system.ts';
+import { NATS_NOTES } from './notes.ts';
 
 export const NATS_CLI: System['cli'] = {
   detection: {
@@ -33,4 +34,5 @@ export const NATS_CLI: System['cli'] = {
   membersShareLogin: false,
   operators: [],
   unsupportedKinds: ['NatsCluster'],
+  notes: NATS_NOTES,
 };

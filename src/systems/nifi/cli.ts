@@ -1,5 +1,6 @@
 import { TCP_CHECK } from '../shared/liveness.ts';
 import type { System } from '../shared/system.ts';
+import { NIFI_NOTES } from './notes.ts';
 
 export const NIFI_CLI: System['cli'] = {
   detection: {
@@ -38,4 +39,5 @@ export const NIFI_CLI: System['cli'] = {
   membersShareLogin: false,
   operators: [],
   unsupportedKinds: ['NifiCluster'],
+  notes: NIFI_NOTES,
 };

@@ -1,6 +1,7 @@
 import { BITNAMI_SEARCH_RULES, ELASTICSEARCH_CLI, USES_PEM } from '../elasticsearch/cli.ts';
 import { OFF, ON, PASSWORD } from '../shared/logins.ts';
 import type { System } from '../shared/system.ts';
+import { OPENSEARCH_NOTES } from './notes.ts';
 
 const OPENSEARCH_IMAGE = /(?:^|\/)opensearchproject\/opensearch(?:[:@]|$)/;
 const OPENSEARCH_SECURITY_OFF = {
@@ -52,4 +53,5 @@ export const OPENSEARCH_CLI: System['cli'] = {
   membersShareLogin: false,
   operators: [],
   unsupportedKinds: ['OpenSearchCluster'],
+  notes: OPENSEARCH_NOTES,
 };

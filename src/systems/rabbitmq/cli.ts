@@ -1,5 +1,6 @@
 import { HOST_PATTERN } from '../shared/detection.ts';
 import type { System } from '../shared/system.ts';
+import { RABBITMQ_NOTES } from './notes.ts';
 import { RABBITMQ_OPERATORS } from './operators.ts';
 
 export const RABBITMQ_CLI: System['cli'] = {
@@ -49,4 +50,5 @@ export const RABBITMQ_CLI: System['cli'] = {
   membersShareLogin: false,
   operators: RABBITMQ_OPERATORS,
   unsupportedKinds: [],
+  notes: RABBITMQ_NOTES,
 };

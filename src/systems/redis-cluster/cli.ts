@@ -1,6 +1,7 @@
 import { TCP_CHECK } from '../shared/liveness.ts';
 import { REDIS_ACCESS_RULES, REDIS_LOGIN, REDIS_SERVER_CONTAINERS } from '../shared/redis/cli.ts';
 import type { System } from '../shared/system.ts';
+import { REDIS_CLUSTER_NOTES } from './notes.ts';
 
 export const REDIS_CLUSTER_CLI: System['cli'] = {
   detection: {
@@ -54,4 +55,5 @@ export const REDIS_CLUSTER_CLI: System['cli'] = {
   membersShareLogin: true,
   operators: [],
   unsupportedKinds: ['RedisCluster', 'Valkey', 'ValkeyCluster'],
+  notes: REDIS_CLUSTER_NOTES,
 };

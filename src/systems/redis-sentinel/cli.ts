@@ -1,6 +1,7 @@
 import { REDIS_ACCESS_RULES, REDIS_LOGIN, REDIS_SERVER_CONTAINERS } from '../shared/redis/cli.ts';
 import type { System } from '../shared/system.ts';
 import { MIN_DOWN_AFTER_MS } from './failover/timeouts.ts';
+import { REDIS_SENTINEL_NOTES } from './notes.ts';
 
 export const REDIS_SENTINEL_CLI: System['cli'] = {
   detection: {
@@ -39,4 +40,5 @@ export const REDIS_SENTINEL_CLI: System['cli'] = {
   membersShareLogin: true,
   operators: [],
   unsupportedKinds: ['RedisSentinel', 'RedisFailover', 'RedisReplication'],
+  notes: REDIS_SENTINEL_NOTES,
 };

@@ -49,11 +49,22 @@ export interface System {
     readonly operators: readonly Operator[];
     /** The kinds of custom resources that run the system, but for which `inject --policy` cannot generate a policy. */
     readonly unsupportedKinds: readonly string[];
+    /** `NAME/notes.ts`. */
+    readonly notes: SystemNotes;
     /** Present if a voter can be registered before it has ever started. */
     readonly listUnstartedVoterSteps?: (voter: UnstartedVoter) => Step[];
     /** Present if a command removes a voter without a restart. */
     readonly createVoterRemoval?: (voter: RemovedVoter) => Step;
   };
+}
+
+/** The Markdown of the system's entry in deploy/PROFILES.md, which `explain NAME` also prints. A link is relative to deploy/. */
+export interface SystemNotes {
+  /** When a member is ready, and when it may stop. */
+  readonly readiness: string;
+  /** What the status request needs, and what `--pod-login` finds. */
+  readonly logins: readonly string[];
+  readonly limits: readonly string[];
 }
 
 /** Each port is a number or a name such as `client`. One user or program must listen on all ports of a combination. */

@@ -2,6 +2,7 @@ import { HOST_PATTERN } from '../shared/detection.ts';
 import { TCP_CHECK } from '../shared/liveness.ts';
 import { ON, SET } from '../shared/logins.ts';
 import type { System } from '../shared/system.ts';
+import { VAULT_NOTES } from './notes.ts';
 
 export const VAULT_CLI: System['cli'] = {
   detection: {
@@ -62,4 +63,5 @@ export const VAULT_CLI: System['cli'] = {
   membersShareLogin: false,
   operators: [],
   unsupportedKinds: ['Vault'],
+  notes: VAULT_NOTES,
 };

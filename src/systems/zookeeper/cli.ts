@@ -4,6 +4,7 @@ import type { QuorumCheck } from '../shared/liveness.ts';
 import { TCP_CHECK } from '../shared/liveness.ts';
 import { PORT } from '../shared/logins.ts';
 import type { System } from '../shared/system.ts';
+import { ZOOKEEPER_NOTES } from './notes.ts';
 import { ZOOKEEPER_OPERATORS } from './operators.ts';
 import { createVoterRemoval } from './voters.ts';
 
@@ -99,5 +100,6 @@ export const ZOOKEEPER_CLI: System['cli'] = {
   membersShareLogin: false,
   operators: ZOOKEEPER_OPERATORS,
   unsupportedKinds: ['Zookeeper', 'ZookeeperCluster', 'PulsarCluster'],
+  notes: ZOOKEEPER_NOTES,
   createVoterRemoval,
 };

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import express from 'express';
 import { readProfileFile } from '../../../src/agent/config/profile-file.ts';
+import { METRICS } from '../../../src/agent/http/metrics.ts';
 import { FINDING_CODES } from '../../../src/common/problems/findings.ts';
 import { OUTAGE_REASONS } from '../../../src/common/problems/outage-reasons.ts';
 import { ROLLOUT_RISKS } from '../../../src/common/problems/rollout-risks.ts';
@@ -105,6 +106,41 @@ test('an alert that refers to a finding includes the entry of that finding', asy
   assert.doesNotMatch(stdout, /QuorumProbeStale/);
 });
 
+test('a cause that a new template repairs includes the steps around that change', async () => {
+  const { stdout } = await run(['explain', 'oom-killed'], '200');
+  assert.match(stdout, /resources\.limits\.memory.*\n1\. .*OnDelete.*\n4\. .*rollout/s);
+});
+
+test('every metric is listed, and has an entry with its help text and its labels', async () => {
+  const index = (await run(['explain', 'metrics'])).stdout;
+  for (const { name, help, labels } of METRICS) {
+    assert.ok(index.includes(`  ${name}\n`), name);
+    const text = (await run(['explain', name])).stdout.replace(/\s+/g, ' ');
+    assert.ok(text.startsWith(`${name} ${help} `), text);
+    assert.ok(text.includes(labels.join(', ')), text);
+  }
+});
+
+test('every term of the glossary has an entry that no code hides', async () => {
+  const terms = (await run(['explain', 'glossary'])).stdout.match(/(?<=^ {2}).+/gm) ?? [];
+  assert.deepEqual([terms.at(0), terms.at(-1)], ['ask', 'voter']);
+  for (const term of terms) {
+    const { stdout } = await run(['explain', term]);
+    assert.match(stdout, new RegExp(`^${term}\\n\\n(?:.+\\n)+$`));
+  }
+  assert.match((await run(['explain', 'gate'])).stdout, /readinessProbe/);
+  assert.match((await run(['explain', 'verdict'])).stdout, /deploy\/REFERENCE\.md#checks/);
+});
+
+test("a system's entry has its recovery, its logins and its limits", async () => {
+  for (const name of PROFILES_WITH_LOGS.keys()) {
+    const { stdout } = await run(['explain', name]);
+    assert.match(stdout, /^Do: .*^Logins:\n\n- .*^Limits:\n\n- /ms, name);
+    assert.doesNotMatch(stdout, /\*\*|\]\(|RUNBOOK\.md/, name);
+  }
+  assert.match((await run(['explain', 'etcd'])).stdout, /ETCD_ROOT_PASSWORD/);
+});
+
 test('systems with the same remedy share one paragraph', async () => {
   const { stdout } = await run(['explain', 'disk-full']);
   const paragraphs = stdout.trim().split('\n\n');
@@ -118,6 +154,7 @@ test('an unknown code exits with 2 and suggests a near match', async () => {
     stderr: 'quorum-probe: unknown code "oom-kiled"; did you mean oom-killed?\n',
     exitCode: 2,
   });
+  assert.match((await run(['explain', 'margn'])).stderr, /did you mean margin\?/);
   assert.match((await run(['explain', 'license-expired'])).stderr, /unknown code/);
   assert.equal((await run(['explain', 'hung', 'partition'])).exitCode, 2);
 });
