@@ -22,7 +22,7 @@ export const PURE = 'pure';
 export const SCENARIOS = 'scenarios';
 
 /** The parts that `npm test` runs by default, in this order. They need only Node.js. */
-export const DEFAULT_PARTS: readonly string[] = [PURE, 'demo', 'http', 'program'];
+export const DEFAULT_PARTS: readonly string[] = [PURE, 'http', 'program'];
 
 /** A test file belongs to the part with the longest matching path. */
 export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
@@ -32,7 +32,9 @@ export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
       paths: [
         '',
         // These files keep the main tests of each CLI command in the default parts.
+        'cli/diagnose/diagnose.test.ts',
         'cli/inject/inject.test.ts',
+        'cli/scan/scan.test.ts',
         'cli/rollout/execute.test.ts',
       ],
       sharedBy: 2,
@@ -43,19 +45,21 @@ export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
     SCENARIOS,
     {
       paths: [
-        // Each of these tests runs a whole command of the optional CLI on a manifest or a fake cluster.
-        'cli/diagnose/analyze/',
+        // Each of these tests runs a command of the optional CLI on a manifest, a capture, a log or a fake cluster.
+        'cli/diagnose/',
+        'cli/explain/',
         'cli/inject/',
         'cli/rollout/',
-        'cli/diagnose/drill-responder.test.ts',
-        'cli/diagnose/rbac.test.ts',
-        'cli/diagnose/recorded-faults.test.ts',
-        'cli/diagnose/saved-incidents.test.ts',
+        'cli/scan/',
         'systems/redis-cluster/failover.test.ts',
         'systems/redis-sentinel/failover.test.ts',
         // These files evaluate every scan of a simulated ensemble for minutes, or hundreds of ensembles.
         'agent/loop/mesh/leader-port-test.test.ts',
+        'agent/loop/many-clients.test.ts',
+        'agent/loop/netlink-polling.test.ts',
         'hold/checks/missing-evidence.test.ts',
+        'agent/report/lasting-causes.test.ts',
+        'agent/report/outage-causes.test.ts',
         'agent/report/blocked-writes.test.ts',
         'agent/report/dns-outage.test.ts',
         'agent/report/failover.test.ts',
@@ -74,9 +78,7 @@ export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
     'http',
     {
       paths: [
-        'cli/diagnose/collect/lost-status.test.ts',
         'cli/diagnose/collect/query-sidecar.test.ts',
-        'cli/diagnose/collect/server-status.test.ts',
         'systems/cassandra/status/adapter.test.ts',
         'agent/evidence/mesh/admin.test.ts',
         'systems/kafka-kraft/status/adapter.test.ts',
@@ -105,31 +107,42 @@ export const PARTS: ReadonlyMap<string, Part> = new Map<string, Part>([
     {
       paths: [
         'cli/diagnose/collect/connection-test.test.ts',
-        'cli/diagnose/collect/kubectl.test.ts',
         'cli/diagnose/collect/port-forward.test.ts',
         'agent/evidence/peers/no-route.test.ts',
         'cli/scan/scan-program.test.ts',
         'serve/serve-asked.test.ts',
         'serve/serve-memory.test.ts',
-        'serve/serve-secured.test.ts',
         'serve/serve-stop.test.ts',
         'serve/serve.test.ts',
         'serve/stopping.test.ts',
-        'cli/diagnose/diagnose-program.test.ts',
         'cli/exit.test.ts',
+        // This file starts many shells, which is slow from a large shared process.
+        'cli/help/completion.test.ts',
+        'runner/ci.test.ts',
+        'runner/file-process.test.ts',
+        'agent/sockets/source-parity.test.ts',
+        'agent/sockets/live.test.ts',
+        'main.test.ts',
+      ],
+      toleratesLoad: true,
+    },
+  ],
+  // These files start the program dozens of times, or wait for its real timeouts.
+  [
+    'commands',
+    {
+      paths: [
+        'agent/sockets/serve-sources.test.ts',
+        'cli/diagnose/collect/kubectl.test.ts',
+        'cli/diagnose/collect/lost-status.test.ts',
+        'cli/diagnose/collect/server-status.test.ts',
+        'cli/diagnose/diagnose-program.test.ts',
         'cli/inject/inject-program.test.ts',
         'cli/rollout/rollout-program.test.ts',
         'cli/rollout/rollout-refusals.test.ts',
-        // This file starts many shells, which is slow from a large shared process.
-        'cli/help/completion.test.ts',
-        'released/names.test.ts',
-        'runner/ci.test.ts',
-        'runner/file-process.test.ts',
         'extended/qualify/resume.test.ts',
-        'agent/sockets/source-parity.test.ts',
-        'agent/sockets/live.test.ts',
-        'agent/sockets/serve-sources.test.ts',
-        'main.test.ts',
+        'released/names.test.ts',
+        'serve/serve-secured.test.ts',
       ],
       toleratesLoad: true,
     },

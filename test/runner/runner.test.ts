@@ -89,7 +89,7 @@ test('a plain npm test covers the sidecar from the socket table to its endpoints
       files.some((file) => file.startsWith(`agent/${folder}/`)),
       folder,
     );
-  for (const file of ['agent/sockets/live.test.ts', 'serve/serve.test.ts', 'demo/demo.test.ts'])
+  for (const file of ['agent/sockets/live.test.ts', 'serve/serve.test.ts'])
     assert.ok(files.includes(file), file);
 });
 

@@ -77,7 +77,11 @@ for (const [title, settings, quietMs] of [
   ['on a server that requires SASL', { requiresSasl: true }, 10_000],
 ] as const) {
   test(`commits that stall ${title} have stalled for 3 s within 13 s`, async (t) => {
-    const { server, pollFor, shortenTimeout } = await startPolling(t, settings);
+    const { server, pollFor, shortenTimeout } = await startPolling(
+      t,
+      settings,
+      SHORT_SESSION_TIMEOUT_MS,
+    );
     await pollFor(quietMs, () => false);
     Object.assign(server, { isStalled: true, outstanding: 1 });
     shortenTimeout();
@@ -88,7 +92,7 @@ for (const [title, settings, quietMs] of [
 }
 
 test('a server that hangs between two commands is unresponsive at the next poll', async (t) => {
-  const { server, poll, shortenTimeout } = await startPolling(t);
+  const { server, poll, shortenTimeout } = await startPolling(t, {}, SHORT_SESSION_TIMEOUT_MS);
   shortenTimeout();
   server.isHung = true;
   assert.equal((await poll()).status.state, 'unresponsive');
