@@ -1,7 +1,6 @@
 /** Tests before a stop that DNS has the peers' addresses, because the regular lookups of a healthy ensemble are 30 s apart. */
 import { DNS_RETRY_MS, type DnsAnswers, isDnsOutage } from '../common/model/names.ts';
-import type { CheckResult } from '../common/model/stop-checks.ts';
-import { SETTLE_MS } from '../common/model/stop-checks.ts';
+import { type CheckResult, SETTLE_MS } from '../common/model/stop-checks.ts';
 
 interface DnsCheckDependencies {
   readonly clock: () => number;

@@ -1,6 +1,5 @@
 import type { StopCheck } from '../common/model/stop-checks.ts';
-import type { StopDecision } from './checks/hold-policy.ts';
-import { decideIfServerMayStop, holdToObserve } from './checks/hold-policy.ts';
+import { decideIfServerMayStop, holdToObserve, type StopDecision } from './checks/hold-policy.ts';
 import type { StopObserver } from './stop-observer.ts';
 import type { StopTests } from './stop-tests.ts';
 

@@ -1,12 +1,9 @@
 import type { ShutdownRequestStatus } from '../common/model/report.ts';
-import type { StopAnswer } from '../common/model/stop-checks.ts';
-import { SETTLE_MS } from '../common/model/stop-checks.ts';
+import { SETTLE_MS, type StopAnswer } from '../common/model/stop-checks.ts';
 import { MEMORY_MS } from './checks/stop-facts.ts';
 import { createStopDecider } from './stop-decider.ts';
-import type { StopObserverDependencies } from './stop-observer.ts';
-import { createStopObserver } from './stop-observer.ts';
-import type { StopTestDependencies } from './stop-tests.ts';
-import { createStopTests } from './stop-tests.ts';
+import { createStopObserver, type StopObserverDependencies } from './stop-observer.ts';
+import { createStopTests, type StopTestDependencies } from './stop-tests.ts';
 
 /**
  * How often the sidecar checks again whether the local server may shut down, while a

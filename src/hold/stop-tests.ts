@@ -2,8 +2,7 @@
 
 import type { ElectionPortCheck } from '../agent/loop/peers/election-check.ts';
 import type { QueryResults } from '../common/model/evidence.ts';
-import type { CheckResult } from '../common/model/stop-checks.ts';
-import { SETTLE_MS } from '../common/model/stop-checks.ts';
+import { type CheckResult, SETTLE_MS } from '../common/model/stop-checks.ts';
 import type { DnsCheck } from './dns-check.ts';
 
 export interface StopTestDependencies {

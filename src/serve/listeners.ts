@@ -14,8 +14,7 @@ import type { HealthTransitionHistory } from '../agent/loop/transitions.ts';
 import { listCheckNames } from '../agent/report/checks.ts';
 import { buildEnsembleStatusDocument } from '../common/model/ensemble.ts';
 import { readPackageVersion } from '../common/util/version.ts';
-import type { StopRequestHandler } from '../hold/stop-allowed.ts';
-import { createStopAllowedHandler } from '../hold/stop-allowed.ts';
+import { createStopAllowedHandler, type StopRequestHandler } from '../hold/stop-allowed.ts';
 import {
   combineLatestMemberReports,
   createStatusPageDataProvider,

@@ -3,8 +3,7 @@
 // are imported dynamically, so that they take no memory if they are unused.
 
 import { addServerLogin } from '../agent/config/server-login.ts';
-import type { ServeCommandSettings } from '../agent/config/settings.ts';
-import { isServerStatusQueryEnabled } from '../agent/config/settings.ts';
+import { isServerStatusQueryEnabled, type ServeCommandSettings } from '../agent/config/settings.ts';
 import type * as Peers from '../agent/evidence/peers/peers.ts';
 import { probePort } from '../agent/evidence/port-test.ts';
 import { createUnacceptedRequestLimiter } from '../agent/evidence/server/unaccepted.ts';

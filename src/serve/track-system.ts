@@ -8,8 +8,12 @@ import {
   type Match,
   recognizeSystem,
 } from '../agent/loop/recognize-system.ts';
-import type { Profile } from '../common/model/profile.ts';
-import { formatPorts, overridePorts, type PortOverride } from '../common/model/profile.ts';
+import {
+  formatPorts,
+  overridePorts,
+  type PortOverride,
+  type Profile,
+} from '../common/model/profile.ts';
 import { isReadable, type ServerStatus } from '../common/model/server-status.ts';
 import type { SystemRecognition } from '../common/model/settings.ts';
 

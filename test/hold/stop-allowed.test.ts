@@ -7,8 +7,7 @@ import {
   type StopAnswer,
 } from '../../src/common/model/stop-checks.ts';
 import { replaceControlCharacters } from '../../src/common/util/terminal.ts';
-import type { StopRequestHandler } from '../../src/hold/stop-allowed.ts';
-import { createStopAllowedHandler } from '../../src/hold/stop-allowed.ts';
+import { createStopAllowedHandler, type StopRequestHandler } from '../../src/hold/stop-allowed.ts';
 import { connectRawClient, formatRequest } from '../agent/http/raw-client.ts';
 import { createFakeView, createLeaderReport } from '../agent/http/sample-report.ts';
 import { serve, waitUntil } from '../agent/http/test-server.ts';

@@ -11,8 +11,7 @@ import {
   type QueryResults,
 } from '../../src/common/model/evidence.ts';
 import type { Report } from '../../src/common/model/report.ts';
-import type { StopAnswer } from '../../src/common/model/stop-checks.ts';
-import { toCheckResult } from '../../src/common/model/stop-checks.ts';
+import { type StopAnswer, toCheckResult } from '../../src/common/model/stop-checks.ts';
 import { createPreStopCoordinator } from '../../src/hold/stop-requests.ts';
 import { zookeeper } from '../../src/systems/zookeeper/profile.ts';
 import { createLeaderReport } from '../agent/http/sample-report.ts';

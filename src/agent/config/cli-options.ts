@@ -17,8 +17,13 @@ import {
 } from '../../common/input/values.ts';
 import { ROLLOUT_RISKS } from '../../common/problems/rollout-risks.ts';
 import { loginKeysOptionType } from './login-key.ts';
-import type { Command, Option, OptionGroups } from './option.ts';
-import { defineFlag, defineOption } from './option.ts';
+import {
+  type Command,
+  defineFlag,
+  defineOption,
+  type Option,
+  type OptionGroups,
+} from './option.ts';
 import {
   DEFAULT_QUERY_SOURCES,
   ENSEMBLE_OPTIONS,

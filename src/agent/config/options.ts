@@ -24,11 +24,19 @@ import {
   portOverrideOptionType,
 } from '../../common/input/values.ts';
 import { MESH_KINDS, type MeshKind } from '../../common/model/link.ts';
-import type { SocketSourceName, StatusQueryTarget } from '../../common/model/settings.ts';
-import { POD_MANAGEMENT_POLICIES } from '../../common/model/settings.ts';
+import {
+  POD_MANAGEMENT_POLICIES,
+  type SocketSourceName,
+  type StatusQueryTarget,
+} from '../../common/model/settings.ts';
 import { DEFAULT_PROFILE } from '../../systems/index.ts';
-import type { Option, OptionGroups } from './option.ts';
-import { defineOption, defineScanOption, defineServeOption } from './option.ts';
+import {
+  defineOption,
+  defineScanOption,
+  defineServeOption,
+  type Option,
+  type OptionGroups,
+} from './option.ts';
 import { profileOrAutoOptionType } from './profile-names.ts';
 
 const KNOWN_MESHES = MESH_KINDS.filter((kind) => kind !== 'unknown');

@@ -3,17 +3,15 @@ import { UsageError } from '../../common/input/usage-error.ts';
 import { validatePortOverrides } from '../../common/input/values.ts';
 import type { MeshKind } from '../../common/model/link.ts';
 import { UNKNOWN_POD } from '../../common/model/names.ts';
-import type { Profile } from '../../common/model/profile.ts';
-import { overridePorts, type PortOverride } from '../../common/model/profile.ts';
-import type {
-  EvaluationSettings,
-  ScanSettings,
-  SocketSourceName,
-  StatusQueryTarget,
+import { overridePorts, type PortOverride, type Profile } from '../../common/model/profile.ts';
+import {
+  type EvaluationSettings,
+  ONE_SHOT_SETTINGS,
+  type ScanSettings,
+  type SocketSourceName,
+  type StatusQueryTarget,
 } from '../../common/model/settings.ts';
-import { ONE_SHOT_SETTINGS } from '../../common/model/settings.ts';
-import type { Socket } from '../../common/model/socket.ts';
-import { isLoopback } from '../../common/model/socket.ts';
+import { isLoopback, type Socket } from '../../common/model/socket.ts';
 import { SRVR_PROTOCOL } from '../../systems/zookeeper/profile.ts';
 import { parsePodIdentity, resolveEnsemble } from './ensemble.ts';
 import { toEnvVarName } from './option.ts';

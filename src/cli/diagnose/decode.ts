@@ -7,8 +7,11 @@ import { type DnsAnswers, UNKNOWN_POD } from '../../common/model/names.ts';
 import { EMPTY_NON_SOCKET_HEALTH_INPUTS } from '../../common/model/observation.ts';
 import type { Profile } from '../../common/model/profile.ts';
 import { readDataReading, recordServerStatus } from '../../common/model/server-status.ts';
-import type { Ensemble, EvaluationSettings } from '../../common/model/settings.ts';
-import { ONE_SHOT_SETTINGS } from '../../common/model/settings.ts';
+import {
+  type Ensemble,
+  type EvaluationSettings,
+  ONE_SHOT_SETTINGS,
+} from '../../common/model/settings.ts';
 import {
   countMalformedRows,
   detectKernel,

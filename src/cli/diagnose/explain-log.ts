@@ -18,8 +18,12 @@ import {
   mergeExplanationsByQuote,
 } from './analyze/causes/log-causes.ts';
 import { listLogNotes } from './analyze/log-notes.ts';
-import type { DiagnosedProblem, EnsembleDiagnosis } from './analyze/schema.ts';
-import { type ReportedProblem, reportProblem } from './analyze/schema.ts';
+import {
+  type DiagnosedProblem,
+  type EnsembleDiagnosis,
+  type ReportedProblem,
+  reportProblem,
+} from './analyze/schema.ts';
 import { describeLogLevel } from './logs/detect-system.ts';
 import { decodeLogInput } from './logs/input.ts';
 import { reportsFailure, summarizeMessage } from './logs/notable-messages.ts';

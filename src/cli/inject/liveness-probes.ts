@@ -1,8 +1,7 @@
 /** Finds the health checks of a liveness probe that fail during an outage, and advises others. */
 
 import { CLI_RULES } from '../../systems/cli.ts';
-import type { AdvisedProbe, QuorumCheck } from '../../systems/shared/liveness.ts';
-import { TCP_CHECK } from '../../systems/shared/liveness.ts';
+import { type AdvisedProbe, type QuorumCheck, TCP_CHECK } from '../../systems/shared/liveness.ts';
 
 /** A test of a response is expected within this many lines after its request. */
 const MAX_TEST_DISTANCE = 10;

@@ -12,12 +12,12 @@ import {
   type StatefulSet,
 } from './manifest.ts';
 import { type Advice, createNote, listMessagesAbout, type Message } from './messages.ts';
-import type { ServicePlan } from './services.ts';
 import {
   findPublicationObstacle,
   listChangedServices,
   publishesUnreadyPods,
   SETTING,
+  type ServicePlan,
 } from './services.ts';
 import { readUndoRecord } from './undo-record.ts';
 

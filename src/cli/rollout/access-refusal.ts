@@ -1,8 +1,7 @@
 /** Ends a wait for evidence that will never arrive, because a login, a permission or a program is missing. */
 
 import { isAboutData } from '../../common/model/stop-checks.ts';
-import type { RolloutRisk } from '../../common/problems/rollout-risks.ts';
-import { isAccepted } from '../../common/problems/rollout-risks.ts';
+import { isAccepted, type RolloutRisk } from '../../common/problems/rollout-risks.ts';
 import { joinWithAnd } from '../../common/util/pure/lists.ts';
 import { assessStop } from '../../hold/checks/assess-stop.ts';
 import type { Refusal } from './refusals.ts';

@@ -1,8 +1,7 @@
 /** Finds the situations in which waiting cannot help, so that `rollout` stops at once. */
 
 import { formatRefusalRemedy } from '../../common/problems/refusal-remedies.ts';
-import type { RolloutRisk } from '../../common/problems/rollout-risks.ts';
-import { isAccepted } from '../../common/problems/rollout-risks.ts';
+import { isAccepted, type RolloutRisk } from '../../common/problems/rollout-risks.ts';
 import { joinStepsWithCommands } from '../../common/problems/steps.ts';
 import { joinWithAnd } from '../../common/util/pure/lists.ts';
 import { quoteShellArgument } from '../../common/util/pure/shell.ts';

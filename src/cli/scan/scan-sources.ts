@@ -1,7 +1,11 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { addServerLogin } from '../../agent/config/server-login.ts';
-import type { ScanCommandSettings, ScanInputSource } from '../../agent/config/settings.ts';
-import { hasEnvoyAdmin, isServerStatusQueryEnabled } from '../../agent/config/settings.ts';
+import {
+  hasEnvoyAdmin,
+  isServerStatusQueryEnabled,
+  type ScanCommandSettings,
+  type ScanInputSource,
+} from '../../agent/config/settings.ts';
 import { createClusterDnsLookup, createDnsPoller } from '../../agent/evidence/dns.ts';
 import { watchNetworkInterfaces } from '../../agent/evidence/interfaces.ts';
 import { queryMeshProxy } from '../../agent/evidence/mesh/query-once.ts';
@@ -31,8 +35,10 @@ import {
   type QueryResults,
 } from '../../common/model/evidence.ts';
 import type { DnsAnswers } from '../../common/model/names.ts';
-import type { Observation } from '../../common/model/observation.ts';
-import { EMPTY_NON_SOCKET_HEALTH_INPUTS } from '../../common/model/observation.ts';
+import {
+  EMPTY_NON_SOCKET_HEALTH_INPUTS,
+  type Observation,
+} from '../../common/model/observation.ts';
 import type { Profile } from '../../common/model/profile.ts';
 import { listServerHostNames, recordServerStatus } from '../../common/model/server-status.ts';
 import type { EvaluationSettings } from '../../common/model/settings.ts';

@@ -24,8 +24,11 @@ import type { Observation } from '../../common/model/observation.ts';
 import type { HostReport, Report } from '../../common/model/report.ts';
 import type { SystemRecognition } from '../../common/model/settings.ts';
 import { readInput } from '../../common/util/regular-file.ts';
-import type { TerminalFormat, TerminalOutput } from '../../common/util/terminal.ts';
-import { escapeControlCharacters } from '../../common/util/terminal.ts';
+import {
+  escapeControlCharacters,
+  type TerminalFormat,
+  type TerminalOutput,
+} from '../../common/util/terminal.ts';
 import { chooseHeadlineLeaders, formatEnsembleTable } from '../shared/ensemble-table.ts';
 import type { ScannedHost } from './listings/observe-listing.ts';
 import { scanProcFilesystem } from './scan-sources.ts';

@@ -1,11 +1,17 @@
 /** Reads a server's ports from its settings and its container. */
 
-import type { PortOverride } from '../../common/model/profile.ts';
-import { listConfigurablePorts, type Profile } from '../../common/model/profile.ts';
+import {
+  listConfigurablePorts,
+  type PortOverride,
+  type Profile,
+} from '../../common/model/profile.ts';
 import { type ContainerSummary, matchesContainer } from './containers.ts';
 import { parseVoters } from './declared-voters.ts';
-import type { ServerConfigSetting } from './from-settings.ts';
-import { getDetectionRules, VARIABLE_REFERENCE } from './from-settings.ts';
+import {
+  getDetectionRules,
+  type ServerConfigSetting,
+  VARIABLE_REFERENCE,
+} from './from-settings.ts';
 
 /** A port as a container declares it. */
 export interface DeclaredPort {

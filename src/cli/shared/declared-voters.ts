@@ -3,8 +3,7 @@
 import type { PortOverride } from '../../common/model/profile.ts';
 import type { VoterWeight } from '../../common/model/vote-weights.ts';
 import type { DetectionRules } from '../../systems/shared/detection.ts';
-import type { ServerConfigSetting } from './from-settings.ts';
-import { getDetectionRules } from './from-settings.ts';
+import { getDetectionRules, type ServerConfigSetting } from './from-settings.ts';
 
 interface DeclaredVoters {
   /** The members that the server's configuration lists, without duplicates. */

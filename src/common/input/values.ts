@@ -1,5 +1,4 @@
-import type { PortOverride } from '../model/profile.ts';
-import { listConfigurablePorts, type Profile } from '../model/profile.ts';
+import { listConfigurablePorts, type PortOverride, type Profile } from '../model/profile.ts';
 import { formatTypoSuggestion, quote, UsageError } from './usage-error.ts';
 
 /**

@@ -1,5 +1,4 @@
-import type { QueryResults } from './evidence.ts';
-import { NO_QUERY_RESULTS } from './evidence.ts';
+import { NO_QUERY_RESULTS, type QueryResults } from './evidence.ts';
 import type { DnsAnswers } from './names.ts';
 import type {
   Certificate,

@@ -1,6 +1,5 @@
 import { getField, getList } from '../../common/util/pure/json-fields.ts';
-import type { Operator } from '../shared/operators.ts';
-import { listOrdinals } from '../shared/operators.ts';
+import { listOrdinals, type Operator } from '../shared/operators.ts';
 
 export const CLICKHOUSE_KEEPER_OPERATORS: readonly Operator[] = [
   {

@@ -1,7 +1,6 @@
 import { HOST_PATTERN } from '../shared/detection.ts';
 import { TCP_CHECK } from '../shared/liveness.ts';
-import type { AccessRule } from '../shared/logins.ts';
-import { OFF, ON, PASSWORD, SET } from '../shared/logins.ts';
+import { type AccessRule, OFF, ON, PASSWORD, SET } from '../shared/logins.ts';
 import type { System } from '../shared/system.ts';
 import { ELASTICSEARCH_NOTES } from './notes.ts';
 import { ELASTICSEARCH_OPERATORS } from './operators.ts';

@@ -1,6 +1,10 @@
 import type { Profile } from '../../common/model/profile.ts';
-import type { OutageRemedies } from '../shared/profile.ts';
-import { DEFAULT_TROUBLESHOOTING_HINTS, definePort, joinRemedies } from '../shared/profile.ts';
+import {
+  DEFAULT_TROUBLESHOOTING_HINTS,
+  definePort,
+  joinRemedies,
+  type OutageRemedies,
+} from '../shared/profile.ts';
 import type { System } from '../shared/system.ts';
 import { ETCD_GUIDES } from './guides.ts';
 

@@ -1,6 +1,11 @@
 import { getField, getList } from '../../common/util/pure/json-fields.ts';
-import type { CustomResource, Operator } from '../shared/operators.ts';
-import { CONFLUENT_GATE_OBSTACLE, createPodNameLister, listOrdinals } from '../shared/operators.ts';
+import {
+  CONFLUENT_GATE_OBSTACLE,
+  type CustomResource,
+  createPodNameLister,
+  listOrdinals,
+  type Operator,
+} from '../shared/operators.ts';
 
 /**
  * Returns the node IDs of a Strimzi pool, or `null` if only the operator knows them. A new pool takes

@@ -1,6 +1,5 @@
 import { getField } from '../../common/util/pure/json-fields.ts';
-import type { Operator } from '../shared/operators.ts';
-import { createPodNameLister } from '../shared/operators.ts';
+import { createPodNameLister, type Operator } from '../shared/operators.ts';
 
 export const RABBITMQ_OPERATORS: readonly Operator[] = [
   {

@@ -1,7 +1,6 @@
 import { OBSERVER_RELAY_PORT_ROLE } from '../../common/model/profile.ts';
 import { HOST_PATTERN } from '../shared/detection.ts';
-import type { QuorumCheck } from '../shared/liveness.ts';
-import { TCP_CHECK } from '../shared/liveness.ts';
+import { type QuorumCheck, TCP_CHECK } from '../shared/liveness.ts';
 import { PORT } from '../shared/logins.ts';
 import type { System } from '../shared/system.ts';
 import { ZOOKEEPER_NOTES } from './notes.ts';

@@ -1,6 +1,10 @@
 import { getField } from '../../common/util/pure/json-fields.ts';
-import type { Operator } from '../shared/operators.ts';
-import { CONFLUENT_GATE_OBSTACLE, createPodNameLister, listOrdinals } from '../shared/operators.ts';
+import {
+  CONFLUENT_GATE_OBSTACLE,
+  createPodNameLister,
+  listOrdinals,
+  type Operator,
+} from '../shared/operators.ts';
 
 /**
  * The reason why the readiness of the Pravega operator's pods must not depend on the quorum.

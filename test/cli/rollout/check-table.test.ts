@@ -13,10 +13,11 @@ import {
 } from '../../../src/common/model/server-status.ts';
 import { assessStop } from '../../../src/hold/checks/assess-stop.ts';
 import { createStopDecider } from '../../../src/hold/stop-decider.ts';
-import type { StopObserverDependencies } from '../../../src/hold/stop-observer.ts';
-import { createStopObserver } from '../../../src/hold/stop-observer.ts';
-import type { StopTestDependencies } from '../../../src/hold/stop-tests.ts';
-import { createStopTests } from '../../../src/hold/stop-tests.ts';
+import {
+  createStopObserver,
+  type StopObserverDependencies,
+} from '../../../src/hold/stop-observer.ts';
+import { createStopTests, type StopTestDependencies } from '../../../src/hold/stop-tests.ts';
 import { PROFILES } from '../../../src/systems/index.ts';
 import { redisSentinel } from '../../../src/systems/redis-sentinel/profile.ts';
 import { listens } from '../../agent/connections/rows.ts';

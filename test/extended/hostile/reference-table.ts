@@ -1,7 +1,11 @@
 import ipaddr from 'ipaddr.js';
 import type { WatchedPorts } from '../../../src/agent/sockets/table.ts';
-import type { Owner, Socket, SocketTimer } from '../../../src/common/model/socket.ts';
-import { TCP_STATES } from '../../../src/common/model/socket.ts';
+import {
+  type Owner,
+  type Socket,
+  type SocketTimer,
+  TCP_STATES,
+} from '../../../src/common/model/socket.ts';
 
 /** The result of a simple regular-expression parser that the scanner is compared with. */
 export interface ReferenceTable {

@@ -44,8 +44,13 @@ import { adaptPolicyAdvice } from './policy-advice.ts';
 import { isQuorumConfirmed } from './quorum-evidence.ts';
 import { isQuorumLossReported } from './reported-outages.ts';
 import { findRestartLoops } from './restart-loops.ts';
-import type { DiagnosedMember, DiagnosedProblem, EnsembleDiagnosis, Health } from './schema.ts';
-import { reportProblem } from './schema.ts';
+import {
+  type DiagnosedMember,
+  type DiagnosedProblem,
+  type EnsembleDiagnosis,
+  type Health,
+  reportProblem,
+} from './schema.ts';
 import { joinSummary, type SummaryParts, summarizeDiagnosis } from './summary.ts';
 import { blameSidecarForPendingPod } from './unscheduled-sidecar.ts';
 

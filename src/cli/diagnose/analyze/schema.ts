@@ -2,8 +2,7 @@ import * as z from 'zod';
 import { ensembleDocumentSchema } from '../../../common/model/ensemble-schema.ts';
 import { MESH_KINDS } from '../../../common/model/link.ts';
 import { reportSchema } from '../../../common/model/report-schema.ts';
-import type { Immutable } from '../../../common/model/vocabulary.ts';
-import { REPLICATION_ROLES } from '../../../common/model/vocabulary.ts';
+import { type Immutable, REPLICATION_ROLES } from '../../../common/model/vocabulary.ts';
 import { SEVERITIES } from '../../../common/problems/severity.ts';
 import {
   getEffect,

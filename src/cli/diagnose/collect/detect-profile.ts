@@ -6,8 +6,12 @@ import { getBuiltInProfile } from '../../../agent/config/profile-names.ts';
 import { withErrorContext } from '../../../agent/config/sources.ts';
 import { UsageError } from '../../../common/input/usage-error.ts';
 import { portOverrideOptionType, validatePortOverrides } from '../../../common/input/values.ts';
-import type { Profile } from '../../../common/model/profile.ts';
-import { formatPorts, overridePorts, type PortOverride } from '../../../common/model/profile.ts';
+import {
+  formatPorts,
+  overridePorts,
+  type PortOverride,
+  type Profile,
+} from '../../../common/model/profile.ts';
 import { PROFILES } from '../../../systems/index.ts';
 import { addBuiltInLogRules } from '../../../systems/logs.ts';
 import type { ContainerObject, PodObject } from '../../kubectl/objects.ts';

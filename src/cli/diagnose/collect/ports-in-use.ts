@@ -4,8 +4,7 @@
  */
 
 import { portOverrideOptionType } from '../../../common/input/values.ts';
-import type { PortSpec, Profile } from '../../../common/model/profile.ts';
-import { overridePorts } from '../../../common/model/profile.ts';
+import { overridePorts, type PortSpec, type Profile } from '../../../common/model/profile.ts';
 import { isLoopback, isWildcard, type SocketTable } from '../../../common/model/socket.ts';
 import { PROFILES } from '../../../systems/index.ts';
 import { findAdminServer } from '../../../systems/shared/status/hosts.ts';

@@ -1,7 +1,6 @@
 /** Reads what only a sidecar knows: the outages that page, and the member's past. The input is untrusted. */
 import * as z from 'zod';
-import type { Immutable } from '../../../common/model/vocabulary.ts';
-import { SERVER_STATES } from '../../../common/model/vocabulary.ts';
+import { type Immutable, SERVER_STATES } from '../../../common/model/vocabulary.ts';
 import { getField, getList } from '../../../common/util/pure/json-fields.ts';
 import { reportedCodeSchema } from './sidecar-findings.ts';
 

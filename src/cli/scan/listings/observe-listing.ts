@@ -5,8 +5,10 @@ import { getWatchedPorts, summarizeSocketScan } from '../../../agent/loop/socket
 import { parseKernelTcpCounters } from '../../../agent/sockets/counters.ts';
 import type { WatchedPorts } from '../../../agent/sockets/table.ts';
 import { createSocketTableBuilder } from '../../../agent/sockets/table-builder.ts';
-import type { Observation } from '../../../common/model/observation.ts';
-import { EMPTY_NON_SOCKET_HEALTH_INPUTS } from '../../../common/model/observation.ts';
+import {
+  EMPTY_NON_SOCKET_HEALTH_INPUTS,
+  type Observation,
+} from '../../../common/model/observation.ts';
 import type { Profile } from '../../../common/model/profile.ts';
 import {
   isLoopback,

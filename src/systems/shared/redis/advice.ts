@@ -1,5 +1,4 @@
-import type { OutageRemedies } from '../profile.ts';
-import { joinRemedies } from '../profile.ts';
+import { joinRemedies, type OutageRemedies } from '../profile.ts';
 
 export const REDIS_OUTAGE_REMEDIES = {
   'save-failed':

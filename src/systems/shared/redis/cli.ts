@@ -1,8 +1,7 @@
 /** What the CLI knows about both Redis Cluster and Redis Sentinel. */
 
 import type { ContainerMatcher } from '../detection.ts';
-import type { AccessRule, LoginSettings } from '../logins.ts';
-import { ON, PASSWORD, PORT, SET } from '../logins.ts';
+import { type AccessRule, type LoginSettings, ON, PASSWORD, PORT, SET } from '../logins.ts';
 
 export const REDIS_SERVER_CONTAINERS: readonly ContainerMatcher[] = [
   { image: /^(?:redis|valkey)$/ },

@@ -3,11 +3,11 @@ import { normalizeHostName } from '../../../common/input/hosts.ts';
 import { quote, UsageError } from '../../../common/input/usage-error.ts';
 import { parsePort, validatePortOverrides } from '../../../common/input/values.ts';
 import { stripDomain } from '../../../common/model/member-names.ts';
-import type { PortOverride } from '../../../common/model/profile.ts';
 import {
   type Heartbeat,
   listConfigurablePorts,
   OBSERVER_RELAY_PORT_ROLE,
+  type PortOverride,
   type Profile,
 } from '../../../common/model/profile.ts';
 import type {

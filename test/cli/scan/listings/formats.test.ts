@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { SocketToolName } from '../../../../src/cli/scan/listings/formats.ts';
 import {
   explainUnsupportedInput,
+  type SocketToolName,
   SUPPORTED_FORMATS,
   UNSUPPORTED_FORMATS,
 } from '../../../../src/cli/scan/listings/formats.ts';

@@ -3,8 +3,10 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after } from 'node:test';
-import type { EnsembleDiagnosis } from '../../../../src/cli/diagnose/analyze/schema.ts';
-import { diagnosisSchema } from '../../../../src/cli/diagnose/analyze/schema.ts';
+import {
+  diagnosisSchema,
+  type EnsembleDiagnosis,
+} from '../../../../src/cli/diagnose/analyze/schema.ts';
 import {
   createProcessDependencies,
   type DiagnoseResult,
