@@ -37,6 +37,8 @@ function startMember(settings: Partial<EvaluationSettings> = {}) {
   const scans = startScans(settings);
   let nowMs = 0;
   let brief: ShortLivedConnection[] = [];
+  // Only the connections on the quorum port carry heartbeats.
+  const busyPorts = [2888];
   return {
     /** Adds a connection that opened and closed between two scans. */
     closeAtOnce(local: string, localPort: number, remote: string, remotePort: number) {
@@ -46,12 +48,15 @@ function startMember(settings: Partial<EvaluationSettings> = {}) {
       };
       brief.push({ ...ends, goneMs: nowMs });
     },
+    /** Lets the connections on the election port carry data too. */
+    exchangeVotes() {
+      busyPorts.push(3888);
+    },
     run(seconds: number, rows: readonly Socket[], names: Record<string, DnsAnswer> = {}) {
       for (let second = 0; second < seconds; second += 1, nowMs += 1_000) {
         brief = brief.filter(({ goneMs }) => nowMs - goneMs < 60_000);
-        // Only the connections on the quorum port carry heartbeats.
         const table = withTcpInfo(buildTable(rows), ({ local, remote, retransmits }) =>
-          retransmits === 0 && [local.port, remote.port].includes(2888)
+          retransmits === 0 && [local.port, remote.port].some((port) => busyPorts.includes(port))
             ? { receivedBytes: 1_000 + nowMs }
             : { lastHeardMs: 600_000 + nowMs },
         );
@@ -124,6 +129,67 @@ test('an isolation outlasts its sockets, an election and a restart of the server
   const restarted = run(40, LOOKING);
   assert.equal(restarted.first?.code, 'silent-peer');
   assert.equal(restarted.page?.code, 'isolated');
+});
+
+test('votes on the election port do not repair a blocked quorum port, and a connection to that port does', () => {
+  const { run, exchangeVotes, closeAtOnce } = startMember();
+  const votes = [PEER, OTHER].map((peer) => row(`${POD}:3888`, `${peer}:1`));
+  const followers = [PEER, OTHER].map((peer) => row(`${POD}:2888`, `${peer}:1`));
+  run(20, [...member(POD, 'leader'), ...votes, ...followers]);
+  run(9, [...member(POD, 'leader'), ...votes, ...stall(followers, PEER, OTHER)]);
+  exchangeVotes();
+  const { first, page } = run(120, [...LOOKING, ...votes]);
+  assert.match(first?.summary ?? '', /packets on port 2888 got no response/);
+  assert.deepEqual(page, { code: 'packets-lost', peers: [PEER, OTHER] });
+
+  closeAtOnce(POD, 2888, PEER, 41_000);
+  closeAtOnce(POD, 2888, OTHER, 41_000);
+  assert.equal(run(1, [...LOOKING, ...votes]).first?.code, 'no-quorum');
+});
+
+test('connections that a hung peer leaves open are no failing handshake', () => {
+  for (const [settings, expected] of [
+    [UNLISTED, { code: 'own-peers-silent' }],
+    [{}, { code: 'peers-silent', peers: [PEER] }],
+  ] as const) {
+    const { run, closeAtOnce } = startMember(settings);
+    const rows = [...LOOKING];
+    for (let port = 41_000; port < 41_008; port += 1) {
+      closeAtOnce(POD, port, PEER, 3888);
+      rows.push(
+        row(`${POD}:${port}`, `${PEER}:3888`, undefined, { state: 'fin_wait2', accepted: false }),
+      );
+      assert.ok(!listCodes(run(6, rows).report).includes('handshake-fails'));
+    }
+    const { first, page } = run(10, rows);
+    assert.equal(first?.code, 'silent-peer');
+    assert.deepEqual(page, expected);
+    assert.equal(run(2, LEARNER).first, undefined);
+  }
+});
+
+test('a peer that needs a moment to close a connection is not silent', () => {
+  const { run, closeAtOnce } = startMember();
+  closeAtOnce(POD, 41_000, PEER, 3888);
+  const closing = row(`${POD}:41000`, `${PEER}:3888`, undefined, {
+    state: 'fin_wait2',
+    accepted: false,
+  });
+  assert.equal(run(4, [...LOOKING, closing]).first?.code, 'no-quorum');
+  assert.equal(run(20, LOOKING).first?.code, 'no-quorum');
+});
+
+test('a hung peer without a name is not reported as a hang of this member', () => {
+  const { run } = startMember(UNLISTED);
+  run(20, LEARNER);
+  const isToLeader = ({ remote }: Socket) => remote.port === 2888;
+  const full = { timer: 'window-probe', txQueueBytes: 90_000 } as const;
+  const { report, page } = run(
+    30,
+    LEARNER.map((one) => (isToLeader(one) ? { ...one, ...full } : one)),
+  );
+  assert.ok(listCodes(report).includes('stalled-link'));
+  assert.notEqual(page?.code, 'server-hung');
 });
 
 test('lost packets are forgotten once a server without a quorum has not lost any in two retries', () => {

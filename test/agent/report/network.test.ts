@@ -101,11 +101,18 @@ test('lossy-link ignores two 12 s outages within a minute', () => {
   assert.equal(listCodes(report).includes('lossy-link'), false);
 });
 
-test('lossy-link clears a minute after the packet loss ends', () => {
-  const scans = startScans();
-  scanEverySecond(scans, [0, 60], (second) => sent(second * 20, second));
-  const later = scanEverySecond(scans, [61, 125], (second) => sent(second * 20, 60));
-  assert.equal(listCodes(later).includes('lossy-link'), false);
+test('lossy-link clears once enough packets have arrived to show a repair', () => {
+  for (const [perSecond, stillS, clearedS] of [
+    [20, 78, 81],
+    [2, 90, 100],
+  ] as const) {
+    const scans = startScans();
+    const send = (second: number) =>
+      sent(second * perSecond, Math.floor((Math.min(second, 60) * perSecond) / 20));
+    assert.ok(listCodes(scanEverySecond(scans, [0, stillS], send)).includes('lossy-link'));
+    const later = scanEverySecond(scans, [stillS + 1, clearedS], send);
+    assert.equal(listCodes(later).includes('lossy-link'), false);
+  }
 });
 
 test('slow-peer names the peer whose receive window is usually full', () => {

@@ -5,6 +5,8 @@
 import type { Link } from '../../../common/model/link.ts';
 import type { PortSpec } from '../../../common/model/profile.ts';
 import type { Address, SocketTable } from '../../../common/model/socket.ts';
+import { formatFourTuple, type ShortLivedConnection } from '../../../common/model/socket.ts';
+import { memoizeByObject } from '../../../common/util/pure/collections.ts';
 import { findMemberByAddress } from '../members/resolve-members.ts';
 import { getHeartbeatSettings, type PeerHeartbeatOutage } from './heartbeat.ts';
 import {
@@ -22,13 +24,16 @@ export interface PeerEnding {
    * - `packets-lost`: data or a connection attempt was retransmitted in vain.
    * - `silent`: the heartbeats stopped, although no packet is known to be lost.
    * - `short-lived`: connections open and close at once.
+   * - `unanswered`: the peer's kernel accepts connections, but its server neither answers nor closes them.
    */
-  readonly kind: 'open' | 'closed' | 'packets-lost' | 'silent' | 'short-lived';
+  readonly kind: 'open' | 'closed' | 'packets-lost' | 'silent' | 'short-lived' | 'unanswered';
   readonly sinceMs: number;
   /** When the sockets last showed this. */
   readonly seenMs: number;
   /** The short-lived connections since the last lasting one. They are counted for the whole outage, because retries slow down. */
   readonly shortLived?: { readonly count: number; readonly port: number };
+  /** The ports on which packets were lost, or null if a mesh proxy hides them. A firewall can block a single port. */
+  readonly lostPorts?: readonly number[] | null;
   /** The keys of the peer's idle connections. Only the peer or a local exit ends one while the path is broken. */
   readonly idleLinks: readonly string[];
 }
@@ -89,12 +94,17 @@ function isPeer({ allLinks, proxyStatus, member }: Peer, { peerTable }: EndingIn
 interface ShortLived {
   readonly address: Address;
   readonly port: number;
-  readonly goneMs: number;
+  readonly judgedMs: number;
+  /** The peer has acknowledged the local server's FIN and has sent none, so it has not rejected the connection. */
+  readonly isOpenAtPeer: boolean;
 }
 
-/** Only the server's own attempts count. Any client can connect to a peer port, and so does a crashing peer at each start. */
+/**
+ * Only the server's own attempts count. Any client can connect to a peer port, and so does a crashing peer at each start.
+ * An attempt is judged once the peer has had the time to close it.
+ */
 function listShortLivedConnections(
-  { table, sockets }: EndingInput,
+  { table, sockets, history }: EndingInput,
   spec: PortSpec | null,
 ): ShortLived[] {
   // A mesh proxy also accepts and then closes a connection if the peer is down.
@@ -103,8 +113,22 @@ function listShortLivedConnections(
     .filter(
       ({ local, remote }) => spec.ports.includes(remote.port) && remote.address !== local.address,
     )
-    .map(({ remote, goneMs }) => ({ ...remote, goneMs }));
+    .map((one) => ({
+      ...one.remote,
+      judgedMs: one.goneMs + MAX_HANDSHAKE_MS,
+      isOpenAtPeer: isOpenAtPeer(table, one),
+    }))
+    .filter(({ judgedMs }) => judgedMs <= history.nowMs);
 }
+
+export function isOpenAtPeer(table: SocketTable, connection: ShortLivedConnection): boolean {
+  return listHalfClosed(table).has(formatFourTuple(connection));
+}
+
+const listHalfClosed = memoizeByObject(
+  ({ connections }: SocketTable): ReadonlySet<string> =>
+    new Set(connections.filter(({ state }) => state === 'fin_wait2').map(formatFourTuple)),
+);
 
 interface PeerEvidence {
   readonly address: Address;
@@ -131,15 +155,22 @@ function findEnding(
   const isLosing = (link: Link): boolean =>
     link.stall === 'retransmission' ||
     (isPendingConnect(link) && isConnectUnanswered(link, history));
-  if (links.some(isLosing) || peer?.proxyStatus === 'stalled') return record('packets-lost');
+  const losing = links.filter(isLosing).map(({ port }) => port);
+  if (losing.length > 0) {
+    const lostPorts =
+      last?.lostPorts === null ? null : [...new Set([...(last?.lostPorts ?? []), ...losing])];
+    return { ...record('packets-lost'), lostPorts };
+  }
+  if (peer?.proxyStatus === 'stalled') return { ...record('packets-lost'), lostPorts: null };
   if (input.silences.some(({ peers }) => peers.includes(address)))
-    return record(last?.kind === 'packets-lost' ? last.kind : 'silent');
+    return last?.kind === 'packets-lost' ? { ...last, ...record(last.kind) } : record('silent');
 
   const hasLastingLink = links.some(
     (link) => link.state === 'up' && getLinkAgeMs(link, input) >= MAX_HANDSHAKE_MS,
   );
-  const added = own.filter(({ goneMs }) => goneMs > (last?.seenMs ?? Number.NEGATIVE_INFINITY));
+  const added = own.filter(({ judgedMs }) => judgedMs > (last?.seenMs ?? Number.NEGATIVE_INFINITY));
   const latest = added.at(-1);
+  if (latest?.isOpenAtPeer && !hasLastingLink) return record('unanswered');
   if (latest !== undefined && !hasLastingLink) {
     const count = (last?.shortLived?.count ?? 0) + added.length;
     return { ...record('short-lived'), shortLived: { count, port: latest.port } };
@@ -152,10 +183,10 @@ function findEnding(
   // that loses its quorum closes its own connections.
   if (last?.kind === 'open' || last?.kind === 'closed')
     return member.isOut ? null : record('closed');
-  if (last?.kind !== 'packets-lost' && last?.kind !== 'silent') return null;
+  if (last === undefined || last.kind === 'short-lived') return null;
   // The local server's own hang is a silence too, so its exit leaves that in doubt.
   if (!member.isRunning) return last.kind === 'silent' ? null : { ...last, idleLinks: [] };
-  const isOver = (last.kind === 'packets-lost' && isExpired) || hasAnswered(links, last, input);
+  const isOver = (last.kind !== 'silent' && isExpired) || hasAnswered(address, links, last, input);
   return isOver ? null : { ...last, idleLinks };
 }
 
@@ -172,7 +203,12 @@ function wouldNoticeSilence({ links }: Peer, input: EndingInput): boolean {
 }
 
 /** The kernel of a hung server still accepts connections, so a new one ends only a loss of packets. */
-function hasAnswered(links: readonly Link[], last: PeerEnding, input: EndingInput): boolean {
+function hasAnswered(
+  address: Address,
+  links: readonly Link[],
+  last: PeerEnding,
+  input: EndingInput,
+): boolean {
   const sinceSeenMs = input.history.nowMs - last.seenMs;
   const open = links.filter(({ state }) => state === 'up');
   const hasSentData = (link: Link): boolean => {
@@ -182,8 +218,13 @@ function hasAnswered(links: readonly Link[], last: PeerEnding, input: EndingInpu
   // A mesh proxy accepts a connection before the peer does.
   const isNewOrRecovered = ({ key, path }: Link): boolean =>
     last.kind === 'packets-lost' && path !== 'unattributed' && !last.idleLinks.includes(key);
+  const isOnLostPort = ({ port }: Pick<Link, 'port'>): boolean =>
+    last.lostPorts?.includes(port) ?? true;
+  const hasConnectedBriefly = ({ local, remote, goneMs }: ShortLivedConnection): boolean =>
+    remote.address === address && goneMs > last.seenMs && [local, remote].some(isOnLostPort);
   return (
     last.idleLinks.some((idle) => !open.some(({ key }) => key === idle)) ||
-    open.some((link) => hasSentData(link) || isNewOrRecovered(link))
+    open.filter(isOnLostPort).some((link) => hasSentData(link) || isNewOrRecovered(link)) ||
+    (last.kind === 'packets-lost' && (input.table.brief ?? []).some(hasConnectedBriefly))
   );
 }

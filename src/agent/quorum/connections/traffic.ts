@@ -146,6 +146,8 @@ export interface RecentTraffic extends TrafficCounters {
    * segments are retransmitted, do not count.
    */
   readonly lossyIntervals: number;
+  /** The segments that were sent since the latest interval with a retransmission, and the time since then. */
+  readonly sinceLoss: { readonly segments: number; readonly elapsedMs: number };
 }
 
 /**
@@ -159,8 +161,13 @@ export function measureRecentTraffic(
 ): RecentTraffic {
   const since = samples.filter(({ atMs }) => nowMs - atMs <= withinMs);
   const recent = subtractCounters(total, since[0]?.total ?? total);
+  const clean = since.find(
+    (one) => one.total.retransmittedSegments === total.retransmittedSegments,
+  );
   return {
     ...recent,
+    sinceLoss: {
+ segments: total.sentSegments - (clean?.total ?? total).sentSegments, elapsedMs: nowMs - (clean?.atMs ?? nowMs) },
     elapsedMs: nowMs - (since[0]?.atMs ?? nowMs),
     lossyIntervals:
       recent.retransmittedSegments === 0

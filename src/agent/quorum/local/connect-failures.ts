@@ -6,7 +6,7 @@ import {
   isConnectUnanswered,
   isPendingConnect,
 } from '../connections/peer-connections.ts';
-import { MAX_HANDSHAKE_MS } from '../connections/peer-endings.ts';
+import { isOpenAtPeer, MAX_HANDSHAKE_MS } from '../connections/peer-endings.ts';
 import type { QuorumRuleInput } from '../connections/peer-table.ts';
 import { evaluateReachability } from '../connections/reachability.ts';
 import type { LastConnectedTimeByMember } from '../connections/traffic.ts';
@@ -128,7 +128,7 @@ function hasRepeatedDisconnects(
   const windowStartMs = history.nowMs - CLOSED_WINDOW_MS;
   return (
     (hasRestartedSince || lastStableMs <= windowStartMs) &&
-    countShortLived(input.table, target, windowStartMs) >= MIN_CLOSED_CONNECTIONS
+    countRejected(input.table, target, windowStartMs) >= MIN_CLOSED_CONNECTIONS
   );
 }
 
@@ -148,7 +148,9 @@ function isStillValid(failure: ConnectFailure, input: FailureInput): boolean {
     );
     const isSuperseded =
       hasConnected || (peer?.status === 'linked' && hasOpenLink(input, failure, 0));
-    return isOut && !isSuperseded && countShortLived(table, failure, failure.lastSeenMs) === 0;
+    return (
+      isOut && !isSuperseded && listShortLived(table, failure, failure.lastSeenMs).length === 0
+    );
   }
   return (
     peer !== undefined &&
@@ -194,12 +196,18 @@ export function countClosedConnections(
 ): number {
   return Math.max(
     table.timeWaits.filter((row) => matchesTarget(row, target)).length,
-    countShortLived(table, target, history.nowMs - CLOSED_WINDOW_MS),
+    countRejected(table, target, history.nowMs - CLOSED_WINDOW_MS),
   );
 }
 
-function countShortLived({ brief = [] }: SocketTable, target: Endpoint, afterMs: number): number {
-  return brief.filter((row) => row.goneMs > afterMs && matchesTarget(row, target)).length;
+function listShortLived({ brief = [] }: SocketTable, target: Endpoint, afterMs: number) {
+  return brief.filter((row) => row.goneMs > afterMs && matchesTarget(row, target));
+}
+
+/** The kernel of a hung server accepts connections too, but nobody closes them there. */
+function countRejected(table: SocketTable, target: Endpoint, afterMs: number): number {
+  const closed = listShortLived(table, target, afterMs);
+  return closed.some((one) => isOpenAtPeer(table, one)) ? 0 : closed.length;
 }
 
 function matchesTarget(

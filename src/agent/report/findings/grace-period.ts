@@ -1,5 +1,6 @@
 import { hasConditionLasted, type TrackedConditionKey } from '../../quorum/conditions.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
+import { isReadyAndInQuorum } from '../../quorum/local/quorum-status.ts';
 import { countReachableVoters } from './peer-facts.ts';
 
 /** The time that a server may need to find its peers after it starts. */
@@ -20,14 +21,6 @@ export function isServerStartPending(evaluation: Evaluation): boolean {
     evaluation.quorumStatus.role === 'absent' ||
     (!isReadyAndInQuorum(evaluation) && isServerStartingUp(evaluation))
   );
-}
-
-/**
- * Returns true if the member is both in the quorum and ready. Being in the quorum is not enough,
- * because a member that keeps joining and dropping out is in it for moments at a time.
- */
-export function isReadyAndInQuorum({ quorumStatus, readiness }: Evaluation): boolean {
-  return quorumStatus.inQuorum.kind === 'in' && readiness.kind === 'ready';
 }
 
 /** Returns true while a startup or an election explains why this member has no quorum. */

@@ -152,6 +152,10 @@ const MIN_DUPLICATE_RATIO = 0.05;
  * outage causes only one burst of retransmissions.
  */
 const MIN_LOSSY_INTERVALS = 3;
+/** A path counts as repaired once this many expected losses have not occurred. By chance, that happens once in 1,000 times. */
+const MIN_ABSENT_LOSSES = 7;
+/** Losses can come in bursts, so a busy connection needs this long to show a repair. */
+const MIN_LOSSLESS_MS = 20_000;
 
 /**
  * Returns true if the connections to a peer show sustained packet loss. A few retransmissions that
@@ -162,7 +166,10 @@ const MIN_LOSSY_INTERVALS = 3;
 function isLossy({ recent }: PeerActivity): boolean {
   const isAckLoss = recent.duplicateSegments >= MIN_DUPLICATE_RATIO * recent.sentSegments;
   const lostSegments = recent.retransmittedSegments - (isAckLoss ? 0 : recent.duplicateSegments);
+  const { segments, elapsedMs } = recent.sinceLoss;
+  const absentLosses = (segments * lostSegments) / (recent.sentSegments - segments);
   return (
+    (absentLosses < MIN_ABSENT_LOSSES || elapsedMs < MIN_LOSSLESS_MS) &&
     recent.sentSegments >= MIN_SENT_SEGMENTS &&
     lostSegments >= MIN_RETRANSMISSIONS &&
     recent.lossyIntervals >= MIN_LOSSY_INTERVALS &&

@@ -1,3 +1,4 @@
+import { hasReceivedDataRecently } from '../../connections/stall.ts';
 import { isLinkEstablished, type Link } from '../../../common/model/link.ts';
 import {
   getConnectionsPerMemberPair,
@@ -7,7 +8,10 @@ import {
 import type { Endpoint } from '../../../common/model/socket.ts';
 import { formatNameList } from '../../../common/util/pure/lists.ts';
 import { getConditionAge, type TrackedConditionKey } from '../../quorum/conditions.ts';
-import { getConnectionsByPortName } from '../../quorum/connections/peer-connections.ts';
+import {
+  getConnectionsByPortName,
+  getPeerFacingSocket,
+} from '../../quorum/connections/peer-connections.ts';
 import { findPeerLostLast } from '../../quorum/connections/peer-silence.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import type { ConfiguredPeer } from '../../quorum/local/missing-peers.ts';
@@ -118,8 +122,17 @@ function areAllPeersUnreachable(evaluation: Evaluation): boolean {
   return (
     others.length > 1 &&
     others.length + 1 >= (size ?? 0) &&
-    (history.flags.has('was-isolated') || links.some(({ state }) => state === 'stalled')) &&
+    (links.some(({ state }) => state === 'stalled') ||
+      (history.flags.has('was-isolated') && !links.some(isExchangingData))) &&
     others.every((addresses) => addresses.some((address) => silent.has(address)))
+  );
+}
+
+/** A connection that works beside the lost packets shows that only some ports are blocked. */
+function isExchangingData(link: Link): boolean {
+  const row = getPeerFacingSocket(link);
+  return (
+    row?.txQueueBytes === 0 && Boolean(row.tcpInfo?.receivedBytes) && hasReceivedDataRecently(row)
   );
 }
 

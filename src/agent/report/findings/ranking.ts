@@ -94,5 +94,7 @@ function nameCause(
     sentence?.peers ?? (withoutPeers === undefined ? [] : (unansweredPeers ?? [])),
   );
   if (peers.length > 0) return { code, peers };
-  return withoutPeers === null ? null : { code: withoutPeers ?? code };
+  // Without the names of the peers, the page would complete the sentence with this member's name.
+  const isAboutPeers = withoutPeers === undefined && (sentence?.peers?.length ?? 0) > 0;
+  return withoutPeers === null || isAboutPeers ? null : { code: withoutPeers ?? code };
 }

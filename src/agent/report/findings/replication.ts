@@ -2,11 +2,11 @@ import { formatFindingRemedy } from '../../../common/problems/finding-remedies.t
 import { formatDuration } from '../../../common/util/pure/duration.ts';
 import { formatNameList } from '../../../common/util/pure/lists.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
+import { isReadyAndInQuorum } from '../../quorum/local/quorum-status.ts';
 import { getFreshServerStatus } from '../../quorum/local/server-faults.ts';
 import { formatPeerConnectionEvidence } from '../format.ts';
 import { hasSymptomLasted } from './durations.ts';
 import type { CauseAndRemedy, FindingWithoutSeverity, ProblemDetector } from './finding.ts';
-import { isReadyAndInQuorum } from './grace-period.ts';
 import { hasElectionMajority } from './peer-facts.ts';
 
 /** Detects members that are connected but do not replicate writes. */

@@ -6,6 +6,7 @@ import type { PeerEnding } from '../../quorum/connections/peer-endings.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { getPeerReport } from '../../quorum/local/peer-report.ts';
 import { findMemberByAddress } from '../../quorum/members/resolve-members.ts';
+import { groupBy } from '../../../common/util/pure/collections.ts';
 import { formatPeer } from '../format.ts';
 import { type FindingWithoutSeverity, ISOLATED_POD_REMEDY, SILENT_PEER_REMEDY } from './finding.ts';
 import { appearsIsolated } from './peer-facts.ts';
@@ -37,10 +38,20 @@ function isPastSilence(
   { kind, seenMs }: PeerEnding,
   { members, observation }: Evaluation,
 ): boolean {
-  if ((kind !== 'packets-lost' && kind !== 'silent') || seenMs === observation.nowMs) return false;
+  // No other finding reports unanswered connections while their sockets exist.
+  const isPast = (kind === 'packets-lost' || kind === 'silent') && seenMs < observation.nowMs;
+  if (!isPast && kind !== 'unanswered') return false;
   // The peer's own sidecar has newer evidence.
   const report = getPeerReport(observation, findMemberByAddress(members, address)?.name ?? '');
-  return report === null || (kind === 'silent' && report.fault === 'hung');
+  return report === null || (kind !== 'packets-lost' && report.fault === 'hung');
+}
+
+function summarize({ kind, lostPorts }: PeerEnding): string {
+  if (kind === 'silent') return 'Heartbeats have stopped, without a closed connection, from';
+  if (kind === 'unanswered')
+    return 'New connections are accepted, but neither answered nor closed, by';
+  const ports = lostPorts ? ` on port ${formatNameList(lostPorts.map(String))}` : '';
+  return `The latest packets${ports} got no response from`;
 }
 
 function describePastSilences(
@@ -48,17 +59,21 @@ function describePastSilences(
   evaluation: Evaluation,
 ): FindingWithoutSeverity {
   const peers = past.map(([address]) => address);
-  const names = formatNameList(peers.map((address) => formatPeer(evaluation, address)));
   const lost = past.flatMap(([address, { kind }]) => (kind === 'packets-lost' ? address : []));
   const isIsolated = appearsIsolated(evaluation);
   return {
     code: 'silent-peer',
     certainty: 'suspected',
-    summary: `${lost.length > 0 ? `Packets to ${names} got no response` : `The heartbeats of ${names} stopped`} without a closed connection, and nothing has arrived from there since.`,
+    summary: [...Map.groupBy(past, ([, ending]) => summarize(ending))]
+      .map(
+        ([text, group]) =>
+          `${text} ${formatNameList(group.map(([address]) => formatPeer(evaluation, address)))}.`,
+      )
+      .join(' '),
     evidence: truncateList(
       past.map(
-        ([address, { kind, sinceMs }]) =>
-          `${formatPeer(evaluation, address)}: ${kind === 'silent' ? 'heartbeats stopped' : 'packets were first lost'} ${formatDuration(evaluation.history.nowMs - sinceMs)} ago`,
+        ([address, { sinceMs }]) =>
+          `${formatPeer(evaluation, address)}: first seen ${formatDuration(evaluation.history.nowMs - sinceMs)} ago`,
       ),
     ),
     unansweredPeers: peers,
