@@ -15,6 +15,7 @@ import {
   areMembersListedByServiceIp,
   replaceServiceIpsWithPodIps,
 } from './connections/identify-peers.ts';
+import { updateLargePacketLosses } from './connections/large-packets.ts';
 import { updatePeerEndings } from './connections/peer-endings.ts';
 import { updatePeerSilences } from './connections/peer-silence.ts';
 import { buildPeerTable, type QuorumRuleInput } from './connections/peer-table.ts';
@@ -38,7 +39,7 @@ import { isDedicatedLeader } from './local/dedicated-leader.ts';
 import { findFaultyPeers } from './local/faulty-peers.ts';
 import { describeNeededPeers, evaluateConfiguredPeers } from './local/missing-peers.ts';
 import { updateOldAddresses } from './local/old-addresses.ts';
-import { evaluateQuorumStatus } from './local/quorum-status.ts';
+import { evaluateQuorumStatus, isReadyAndInQuorum } from './local/quorum-status.ts';
 import { keepsExiting, updateServerExits } from './local/server-exits.ts';
 import { markSharedHost } from './local/shared-host.ts';
 import { rejectClientAddresses } from './members/client-addresses.ts';
@@ -122,9 +123,15 @@ function evaluateScan(
   const ready = evaluateReadiness(conclusions, previous);
   const serverExits = updateServerExits(previous.serverExits, input, quorumStatus, ready.readiness);
   const isInOutage = previous.outages.reported.length > 0;
+  const isWorking = isReadyAndInQuorum({ quorumStatus, ...ready });
   return {
     ...conclusions,
     ...ready,
+    largePacketLosses: updateLargePacketLosses(
+      previous.largePacketLosses,
+      conclusions,
+      isWorking ? ready.readiness.sinceMs : null,
+    ),
     serverExits,
     keepsExiting: keepsExiting(serverExits, observation.nowMs, isInOutage),
     connectFailures: updateConnectFailures(previous.connectFailures, conclusions),

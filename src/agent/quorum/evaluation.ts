@@ -3,6 +3,7 @@ import type { Readiness } from '../../common/model/readiness.ts';
 import type { KernelTcpCounters } from '../../common/model/report.ts';
 import type { SocketTable } from '../../common/model/socket.ts';
 import type { HeartbeatsByPeer, PeerHeartbeatOutage } from './connections/heartbeat.ts';
+import type { LargePacketLosses } from './connections/large-packets.ts';
 import type { PeerEndings } from './connections/peer-endings.ts';
 import type { PeerSilences } from './connections/peer-silence.ts';
 import type { QuorumRuleInput } from './connections/peer-table.ts';
@@ -39,6 +40,7 @@ export interface PeerNetworkHistory {
   readonly counterSamples: readonly KernelCounterSample[];
   readonly peerSilences: PeerSilences;
   readonly peerEndings: PeerEndings;
+  readonly largePacketLosses: LargePacketLosses;
   readonly traffic: TrafficByPeer;
   readonly lastStableLinks: LastConnectedTimeByMember;
 }

@@ -258,6 +258,7 @@ function readTcpInfo(
       sentSegments: word(156), // tcpi_data_segs_out
       retransmittedSegments: word(100), // tcpi_total_retrans
       duplicateSegments: word(216), // tcpi_dsack_dups
+      outOfOrderSegments: word(224), // tcpi_rcv_ooopack
       sackedSegments: word(28), // tcpi_sacked
       segmentBytes: discardZero(word(16)), // tcpi_snd_mss
       windowLimitedMs: toMillis(long(176)), // tcpi_rwnd_limited

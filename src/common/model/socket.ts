@@ -90,6 +90,8 @@ export interface TcpInfo {
   readonly retransmittedSegments: number | null;
   /** Retransmissions that the peer reported as duplicates (DSACK), because it already had the data. */
   readonly duplicateSegments?: number | null;
+  /** The segments that arrived before an earlier one, since Linux 5.4. */
+  readonly outOfOrderSegments?: number | null;
   /** The segments in flight that the peer has selectively acknowledged (SACK). */
   readonly sackedSegments: number | null;
   /** The maximum segment size (MSS). */

@@ -276,6 +276,25 @@ test('stalled commits stay the first finding after the member leaves the quorum,
   assert.ok(!listCodes(scans.scan(310_000, ELECTING)).includes('commits-stalled'));
 });
 
+test('commits that stall right after a join are blamed on a silent leader, and otherwise on a disk', () => {
+  const stalled = createServerStatus('serving', { commits: { position: '0x10', pending: 3 } });
+  for (const [isSilent, first, afterwards] of [
+    [true, 'silent-peer', 'silent-peer'],
+    [false, 'commits-stalled', 'commits-stalled'],
+  ] as const) {
+    const scans = startScans();
+    const scan = (atMs: number, rows: readonly Socket[]) => {
+      const table = withTcpInfo(buildTable(rows), ({ remote }) => ({
+        lastHeardMs: isSilent || remote.port !== 2888 ? atMs : 0,
+      }));
+      return scans.scan(atMs, table, rows === LEARNER ? reportStatus(stalled, atMs, atMs) : {});
+    };
+    for (let atMs = 0; atMs < 5_000; atMs += 1_000) scan(atMs, LEARNER);
+    assert.equal(getFirstCode(scan(5_000, LEARNER)), first);
+    assert.equal(getFirstCode(scan(20_000, ELECTING)), afterwards);
+  }
+});
+
 test("a finding about a closed port includes the server's own reason", () => {
   const sealed = createServerStatus('not-serving', { reason: 'the server is sealed' });
   assert.match(

@@ -140,7 +140,7 @@ test('mtu-black-hole is reported if a full-size segment is lost but a later, sma
   const report = scanOnce(table);
   const one = getFinding(report, 'mtu-black-hole');
   assert.equal(one.certainty, 'confirmed');
-  assert.match(one.summary, /Full-size packets to .* are lost/);
+  assert.match(one.summary, /Full-size packets are lost between this pod and/);
   assert.match(
     one.evidence.join('\n'),
     /TCP segment size 1448 bytes, path MTU 1500 bytes: 1 later/,
@@ -159,6 +159,55 @@ test('mtu-black-hole is suspected if a segment is lost again while data arrives'
   assert.equal(
     getFinding(scanEverySecond(scans, [7, 8], heard, again), 'mtu-black-hole').certainty,
     'suspected',
+  );
+});
+
+/** Scans a follower that has lost full-size packets for six seconds. */
+function loseLargePackets() {
+  const scans = startScans();
+  const sacked: TcpInfoProvider = () => ({ sackedSegments: 1 });
+  scanEverySecond(scans, [0, 2], sacked, STUCK);
+  scanEverySecond(scans, [3, 5], sacked, [...member(POD, 'other'), unanswered(LINK, 5, 20_000)]);
+  return (seconds: [number, number], rows: Socket[]) =>
+    listCodes(scanEverySecond(scans, seconds, (second) => ({ receivedBytes: second }), rows));
+}
+
+test('mtu-black-hole outlasts its socket and a short return to the quorum', () => {
+  const scan = loseLargePackets();
+  assert.equal(scan([6, 20], member(POD, 'other'))[0], 'mtu-black-hole');
+  assert.ok(!scan([21, 29], [...member(POD, 'other'), LINK]).includes('mtu-black-hole'));
+  assert.equal(scan([30, 60], member(POD, 'other'))[0], 'mtu-black-hole');
+  assert.equal(scan([61, 70], member(POD, 'other'))[0], 'no-quorum');
+});
+
+test('mtu-black-hole does not explain a later outage, an exit or the loss of small packets', () => {
+  const recovered = loseLargePackets();
+  recovered([6, 25], [...member(POD, 'other'), LINK]);
+  assert.ok(!recovered([26, 30], member(POD, 'other')).includes('mtu-black-hole'));
+  assert.ok(!loseLargePackets()([6, 8], []).includes('mtu-black-hole'));
+  const syn = row(`${POD}:40001`, `${PEER}:3888`, undefined, {
+    state: 'syn_sent',
+    timer: 'retransmit',
+    retransmits: 2,
+  });
+  assert.equal(loseLargePackets()([6, 8], [...member(POD, 'other'), syn])[0], 'peer-connecting');
+  const heartbeat = unanswered(row(`${POD}:40002`, `${PEER}:2888`), 4, 44);
+  assert.equal(loseLargePackets()([6, 8], [...member(POD, 'other'), heartbeat])[0], 'stalled-link');
+});
+
+test('mtu-black-hole is suspected if a new connection waits in vain for the segments before a later one', () => {
+  const hasFinding = (info: Partial<TcpInfo>) =>
+    listCodes(
+      scanEverySecond(startScans(), [0, 2], () => info, [...member(POD, 'other'), LINK]),
+    ).includes('mtu-black-hole');
+  const gap = { outOfOrderSegments: 1, receivedBytes: 24, lastHeardMs: 6_000 };
+  assert.equal(hasFinding(gap), true);
+  assert.equal(hasFinding({ ...gap, lastHeardMs: 1_500 }), false, 'an ordinary loss');
+  assert.equal(hasFinding({ ...gap, outOfOrderSegments: 0 }), false, 'a slow leader');
+  assert.equal(
+    hasFinding({ ...gap, receivedBytes: 90_000 }),
+    false,
+    'an earlier loss, and then a silence',
   );
 });
 

@@ -327,6 +327,8 @@ export function findPeersMissingHeartbeats(
   const { nowMs, awakeSinceMs } = input.observation;
   const beat = getHeartbeatSettings(input);
   if (beat === null || awakeSinceMs === null) return [];
+  // A commit needs the responses of peers, so their silence then counts before their heartbeats have become regular.
+  const areCommitsWaiting = (input.observation.queryResults.server?.stalledMs ?? 0) > 0;
   return [...heartbeats].flatMap(([peer, state]): PeerHeartbeatOutage[] => {
     const thresholds = getMissedHeartbeatThresholds(
       lengthenInterval(beat.heartbeat, state.observedEveryMs),
@@ -338,8 +340,8 @@ export function findPeersMissingHeartbeats(
     });
     const isIgnoring =
       state.lateReadings >= 2 &&
-      silentMs >= thresholds.timeoutMs &&
-      hasUnansweredRequest(peer, input);
+      ((silentMs >= thresholds.timeoutMs && hasUnansweredRequest(peer, input)) ||
+        (silentMs >= thresholds.warnAfterMs && areCommitsWaiting));
     if (!isIgnoring && !hasHeartbeatStopped(state, silentMs, thresholds)) return [];
     const coversAllPeers = peer === ANY_PEER;
     const peers = coversAllPeers

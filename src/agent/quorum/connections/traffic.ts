@@ -167,7 +167,9 @@ export function measureRecentTraffic(
   return {
     ...recent,
     sinceLoss: {
- segments: total.sentSegments - (clean?.total ?? total).sentSegments, elapsedMs: nowMs - (clean?.atMs ?? nowMs) },
+      segments: total.sentSegments - (clean?.total ?? total).sentSegments,
+      elapsedMs: nowMs - (clean?.atMs ?? nowMs),
+    },
     elapsedMs: nowMs - (since[0]?.atMs ?? nowMs),
     lossyIntervals:
       recent.retransmittedSegments === 0

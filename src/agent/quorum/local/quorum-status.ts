@@ -1,7 +1,7 @@
 import { isPeerPort, type PortSpec } from '../../../common/model/profile.ts';
+import type { Readiness } from '../../../common/model/readiness.ts';
 import { includesAllListenersOnPort } from '../../../common/model/socket.ts';
 import type { ServerFault } from '../../../common/model/vocabulary.ts';
-import type { Readiness } from '../../../common/model/readiness.ts';
 import type { QuorumRuleInput } from '../connections/peer-table.ts';
 import { getReceiveQueueKey, isQueueStuck, MIN_BACKLOG_BYTES } from '../connections/queues.ts';
 import type { QuorumEvaluationInput } from '../input.ts';

@@ -1,5 +1,6 @@
 import { hasFindingTrait } from '../../../common/problems/findings.ts';
 import { isOneShotScan, type TrackedConditionKey } from '../../quorum/conditions.ts';
+import { listMtuBlackHoleSymptoms } from '../../quorum/connections/large-packets.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { type Flag, flagIf } from '../../quorum/flags.ts';
 import { attributeSilenceToAbsentPods } from './absent-pods.ts';
@@ -39,7 +40,7 @@ import {
   detectMultipleWriters,
   listMultipleWriterSymptoms,
 } from './multiple-writers.ts';
-import { listMtuBlackHoleSymptoms, NETWORK_DETECTORS } from './network.ts';
+import { NETWORK_DETECTORS } from './network.ts';
 import { appendNodePressureNote } from './node-pressure.ts';
 import { appearsIsolated, doPeersBypassMesh, listQuorumTlsConditions } from './peer-facts.ts';
 import { detectUnreachablePeerSidecars } from './peer-sidecars.ts';

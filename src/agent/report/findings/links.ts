@@ -8,6 +8,7 @@ import { formatNameList, truncateList } from '../../../common/util/pure/lists.ts
 import { detectTcpStall } from '../../connections/stall.ts';
 import { isOneShotScan, type TrackedConditionKey } from '../../quorum/conditions.ts';
 import type { PeerHeartbeatOutage } from '../../quorum/connections/heartbeat.ts';
+import { findConfirmedMtuBlackHoleEvidence } from '../../quorum/connections/large-packets.ts';
 import {
   getConnectionsByPortName,
   groupPortSocketsByPeer,
@@ -46,7 +47,6 @@ import {
   SILENT_PEER_REMEDY,
 } from './finding.ts';
 import { listUnresolvedMembers } from './member-dns.ts';
-import { findConfirmedMtuBlackHoleEvidence } from './network.ts';
 import { appearsIsolated, describeMissingPeers, isMeshConfigUnknown } from './peer-facts.ts';
 
 /** Detects peer connections that are stalled, silent, missing or closed while idle. */

@@ -1,19 +1,18 @@
-import { formatFourTuple, type Socket } from '../../../common/model/socket.ts';
+import type { Socket } from '../../../common/model/socket.ts';
+import type { ServerFault } from '../../../common/model/vocabulary.ts';
 import { formatFindingRemedy } from '../../../common/problems/finding-remedies.ts';
+import { formatDuration } from '../../../common/util/pure/duration.ts';
 import { formatNameList, truncateList } from '../../../common/util/pure/lists.ts';
 import { detectTcpStall } from '../../connections/stall.ts';
-import {
-  getConditionAge,
-  isOneShotScan,
-  type TrackedConditionKey,
-} from '../../quorum/conditions.ts';
-import { getStallStartMs, groupSocketsByPeer } from '../../quorum/connections/peer-connections.ts';
+import type { LargePacketLoss } from '../../quorum/connections/large-packets.ts';
+import { groupSocketsByPeer } from '../../quorum/connections/peer-connections.ts';
 import {
   getPeerNameOrAddress,
   measureRecentTraffic,
   type RecentTraffic,
 } from '../../quorum/connections/traffic.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
+import { isReadyAndInQuorum } from '../../quorum/local/quorum-status.ts';
 import { formatPeer, formatSockets } from '../format.ts';
 import type { FindingWithoutSeverity, ProblemDetector } from './finding.ts';
 
@@ -24,84 +23,33 @@ export const NETWORK_DETECTORS: readonly ProblemDetector[] = [
   detectSlowPeer,
 ];
 
-/**
- * Data from a peer shows that small packets still get through only if it arrives at least this long
- * after the connection stalled.
- */
-const STALL_MARGIN_MS = 1_000;
-
-/**
- * Evidence that small packets get through while a full-size segment is stuck. Either the peer
- * acknowledged later segments (`sacked`), or its own data still arrives (`heard`).
- */
-type MtuEvidence = 'sacked' | 'heard' | null;
-
-function findMtuEvidence({ history }: Evaluation, row: Socket): MtuEvidence {
-  const { tcpInfo } = row;
-  if (tcpInfo === undefined || row.retransmits === 0) return null;
-  const { segmentBytes, sackedSegments, lastHeardMs } = tcpInfo;
-  if (segmentBytes === null || row.txQueueBytes < segmentBytes) return null;
-  if ((sackedSegments ?? 0) > 0) return 'sacked';
-  const stalledMs = history.nowMs - getStallStartMs(history, row);
-  return lastHeardMs !== null && lastHeardMs + STALL_MARGIN_MS < stalledMs ? 'heard' : null;
-}
-
-/**
- * Returns the evidence that a connection is stalled by an MTU black hole, or null if there is none.
- * A full-size segment must be lost again after small packets were seen to get through. Otherwise, a
- * healed network partition would look the same, because a segment can wait 30 s for its next
- * retransmission. A single scan cannot wait for the second loss and skips this requirement.
- */
-export function findConfirmedMtuBlackHoleEvidence(
-  evaluation: Evaluation,
-  row: Socket,
-): MtuEvidence {
-  const { history } = evaluation;
-  const evidence =
-    detectTcpStall(row) === 'retransmission' ? findMtuEvidence(evaluation, row) : null;
-  if (evidence === null || isOneShotScan(history)) return evidence;
-  const [suspected, retransmitted] = getMtuConditions(row);
-  const isLostAgain =
-    getConditionAge(history, retransmitted).sinceMs > getConditionAge(history, suspected).sinceMs;
-  return isLostAgain ? evidence : null;
-}
-
-/**
- * Returns two keys whose durations are tracked across scans. The first measures how long an MTU
- * black hole has been suspected on the socket. The second includes the retransmission count, so it
- * measures the time since the latest retransmission.
- */
-function getMtuConditions(row: Socket): [TrackedConditionKey, TrackedConditionKey] {
-  const suspected = `finding mtu-black-hole ${formatFourTuple(row)}` as const;
-  return [suspected, `${suspected} ${row.retransmits}`];
-}
-
-export function listMtuBlackHoleSymptoms(evaluation: Evaluation): TrackedConditionKey[] {
-  return [...groupSocketsByPeer(evaluation.sockets).values()]
-    .flat()
-    .filter((row) => findMtuEvidence(evaluation, row) !== null)
-    .flatMap(getMtuConditions);
-}
+/** No loss of packets causes these faults. */
+const FAULTS_OF_THE_PROCESS: readonly (ServerFault | null)[] = [
+  'not-running',
+  'port-closed',
+  'hung',
+];
 
 function detectMtuBlackHole(evaluation: Evaluation): FindingWithoutSeverity | null {
-  const stuck = [...groupSocketsByPeer(evaluation.sockets)].flatMap(([peer, rows]) =>
-    rows.flatMap((row) => {
-      const evidence = findConfirmedMtuBlackHoleEvidence(evaluation, row);
-      return evidence === null ? [] : [{ peer, row, passes: evidence }];
-    }),
+  const { largePacketLosses, history, quorumStatus } = evaluation;
+  const isUnexplained =
+    !isReadyAndInQuorum(evaluation) && !FAULTS_OF_THE_PROCESS.includes(quorumStatus.fault);
+  const losses = [...largePacketLosses].filter(
+    ([, { seenMs }]) => isUnexplained || seenMs === history.nowMs,
   );
-  const tcpInfo = stuck[0]?.row.tcpInfo;
+  const tcpInfo = losses[0]?.[1].row.tcpInfo;
   if (tcpInfo === undefined) return null;
+  const current = losses.filter(([, { seenMs }]) => seenMs === history.nowMs);
   return {
     code: 'mtu-black-hole',
-    certainty: stuck.some(({ passes: evidence }) => evidence === 'sacked')
+    certainty: current.some(([, { evidence }]) => evidence === 'sacked')
       ? 'confirmed'
       : 'suspected',
-    summary: `Full-size packets to ${formatNameList(stuck.map(({ peer }) => formatPeer(evaluation, peer)))} are lost, while small ones get through: the first ${tcpInfo.segmentBytes ?? 0} waiting bytes keep being retransmitted.`,
+    summary: `Full-size packets ${current.length > 0 ? 'are' : 'were'} lost between this pod and ${formatNameList(losses.map(([peer]) => formatPeer(evaluation, peer)))}, while small ones ${current.length > 0 ? 'get' : 'got'} through.`,
     evidence: truncateList(
-      stuck.flatMap(({ row, passes: evidence }) => [
-        ...formatSockets([row]),
-        formatSegmentSizes(row, evidence),
+      losses.flatMap(([, loss]) => [
+        ...formatSockets([loss.row]),
+        formatSegmentSizes(loss, history.nowMs),
       ]),
     ),
     cause:
@@ -112,12 +60,17 @@ function detectMtuBlackHole(evaluation: Evaluation): FindingWithoutSeverity | nu
   };
 }
 
-function formatSegmentSizes({ tcpInfo }: Socket, evidence: MtuEvidence): string {
-  const detail =
-    evidence === 'sacked'
-      ? `${tcpInfo?.sackedSegments ?? 0} later and smaller segments were acknowledged`
-      : 'data from the peer arrived during the stall';
-  return `TCP segment size ${tcpInfo?.segmentBytes ?? '?'} bytes, path MTU ${tcpInfo?.pathMtuBytes ?? '?'} bytes: ${detail}`;
+function formatSegmentSizes(
+  { row: { tcpInfo }, evidence, seenMs }: LargePacketLoss,
+  nowMs: number,
+): string {
+  const details = {
+    sacked: `${tcpInfo?.sackedSegments ?? 0} later and smaller segments were acknowledged`,
+    heard: 'data from the peer arrived during the stall',
+    gap: 'a later segment has arrived from the peer, but no full-size one',
+  };
+  const age = seenMs === nowMs ? '' : ` (${formatDuration(nowMs - seenMs)} ago)`;
+  return `TCP segment size ${tcpInfo?.segmentBytes ?? '?'} bytes, path MTU ${tcpInfo?.pathMtuBytes ?? '?'} bytes: ${details[evidence]}${age}`;
 }
 
 /** A peer's sockets and its recent traffic counters. */

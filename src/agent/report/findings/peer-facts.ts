@@ -1,4 +1,3 @@
-import { hasReceivedDataRecently } from '../../connections/stall.ts';
 import { isLinkEstablished, type Link } from '../../../common/model/link.ts';
 import {
   getConnectionsPerMemberPair,
@@ -7,6 +6,7 @@ import {
 } from '../../../common/model/profile.ts';
 import type { Endpoint } from '../../../common/model/socket.ts';
 import { formatNameList } from '../../../common/util/pure/lists.ts';
+import { hasReceivedDataRecently } from '../../connections/stall.ts';
 import { getConditionAge, type TrackedConditionKey } from '../../quorum/conditions.ts';
 import {
   getConnectionsByPortName,

@@ -6,7 +6,12 @@ import { isReadyAndInQuorum } from '../../quorum/local/quorum-status.ts';
 import { getFreshServerStatus } from '../../quorum/local/server-faults.ts';
 import { formatPeerConnectionEvidence } from '../format.ts';
 import { hasSymptomLasted } from './durations.ts';
-import type { CauseAndRemedy, FindingWithoutSeverity, ProblemDetector } from './finding.ts';
+import {
+  type CauseAndRemedy,
+  type FindingWithoutSeverity,
+  type ProblemDetector,
+  SILENT_PEER_REMEDY,
+} from './finding.ts';
 import { hasElectionMajority } from './peer-facts.ts';
 
 /** Detects members that are connected but do not replicate writes. */
@@ -26,11 +31,25 @@ export function haveCommitsStalled(evaluation: Evaluation): boolean {
   if (
     role === 'absent' ||
     isReadyAndInQuorum(evaluation) ||
+    areAllPeersSilent(evaluation) ||
     sockets.links.some(({ stall }) => stall === 'retransmission')
   )
     return false;
   const isStalled = fault === 'commits-stalled' && inQuorumByLinks.kind === 'in';
   return isStalled || history.flags.has('commits-stalled');
+}
+
+/** A stalled disk does not stop the heartbeats. */
+function areAllPeersSilent({ heartbeats, silences }: Evaluation): boolean {
+  return silences.length > 0 && silences.length === heartbeats.size;
+}
+
+function explainBySilence({ silences }: Evaluation): CauseAndRemedy {
+  return {
+    cause: 'The peers that must confirm the writes have stopped sending heartbeats too.',
+    remedy: SILENT_PEER_REMEDY,
+    sentence: { id: 'peers-silent', peers: silences.flatMap(({ peers }) => peers) },
+  };
 }
 
 const STALL_EXPLANATION: CauseAndRemedy = {
@@ -53,7 +72,7 @@ function detectStalledCommits(evaluation: Evaluation): FindingWithoutSeverity | 
       certainty: 'confirmed',
       summary: `Writes through this member do not commit. Requests have been waiting for ${formatDuration(server.stalledMs)} without progress.`,
       evidence: [`outstanding requests: ${pending}`, `last committed transaction: ${position}`],
-      ...STALL_EXPLANATION,
+      ...(areAllPeersSilent(evaluation) ? explainBySilence(evaluation) : STALL_EXPLANATION),
     };
   }
   if (!history.flags.has('commits-stalled') || !hasElectionMajority(evaluation)) return null;

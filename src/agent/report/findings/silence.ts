@@ -6,7 +6,6 @@ import type { PeerEnding } from '../../quorum/connections/peer-endings.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
 import { getPeerReport } from '../../quorum/local/peer-report.ts';
 import { findMemberByAddress } from '../../quorum/members/resolve-members.ts';
-import { groupBy } from '../../../common/util/pure/collections.ts';
 import { formatPeer } from '../format.ts';
 import { type FindingWithoutSeverity, ISOLATED_POD_REMEDY, SILENT_PEER_REMEDY } from './finding.ts';
 import { appearsIsolated } from './peer-facts.ts';
