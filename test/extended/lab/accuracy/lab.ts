@@ -11,10 +11,17 @@ import { type Phase, type ScenarioResult, type StopResult, scorePhase } from './
 import { queryProbe, type Sampler, startSampler } from './sampler.ts';
 import { MAX_WRONG_SECONDS, type Sample } from './score.ts';
 import { type ProbeBuild, startSidecars } from './sidecars.ts';
-import { type EnsembleSpec, type Lab, type PhaseOptions, PROBES } from './types.ts';
+import {
+  type EnsembleSpec,
+  type Lab,
+  type PhaseOptions,
+  PROBES,
+  type RecoveryOptions,
+} from './types.ts';
 
 const SERVING_TIMEOUT_MS = 180_000;
 const RECOVERY_TIMEOUT_MS = 90_000;
+const REVIVAL_DELAY_MS = 10_000;
 /** Long enough that a probe that stays unready after a recovery counts as a lasting error. */
 const READY_TIMEOUT_MS = (MAX_WRONG_SECONDS + 3) * 1000;
 /** After an approved stop, the remaining members get this long to elect a leader and commit. */
@@ -109,7 +116,7 @@ export class RecordingLab implements Lab {
     await Promise.all(this.#stops);
   }
 
-  async recover({ repair } = { repair: true }): Promise<void> {
+  async recover({ repair = true, revive }: RecoveryOptions = {}): Promise<void> {
     await Promise.all(this.#stops);
     if (repair) {
       await removePacketFilters(this.fabric);
@@ -118,6 +125,8 @@ export class RecordingLab implements Lab {
         else member.server.signal('SIGCONT');
       }
     }
+    if (revive && !(await this.#waitForAll(({ writes }) => [writes], REVIVAL_DELAY_MS)))
+      await revive();
     const isServing = await this.#waitForAll(({ writes }) => [writes], RECOVERY_TIMEOUT_MS);
     await this.#waitUntilReady();
     const phase = this.#phases.pop();

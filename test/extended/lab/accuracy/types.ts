@@ -59,6 +59,12 @@ export interface PhaseOptions {
   readonly rejectsWork?: boolean;
 }
 
+export interface RecoveryOptions {
+  readonly repair?: boolean;
+  /** Runs if a member does not work soon after the repair. */
+  readonly revive?: () => Promise<unknown>;
+}
+
 export interface Lab {
   readonly seed: number;
   /** How many faults a random scenario injects. */
@@ -82,7 +88,7 @@ export interface Lab {
    * Removes all packet filters, and resumes or restarts all servers, unless `repair` is false.
    * Then it waits until all members work. The recovery is scored as a part of the last phase.
    */
-  recover(options?: { readonly repair: boolean }): Promise<void>;
+  recover(options?: RecoveryOptions): Promise<void>;
   /** Waits until every started member commits writes, and throws if one does not. */
   waitUntilServing(): Promise<void>;
 }

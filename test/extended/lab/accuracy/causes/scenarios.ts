@@ -59,14 +59,17 @@ async function replacePod(member: Member): Promise<void> {
   for (const container of listContainers(member)) await container.start();
 }
 
-/** Undoes everything but the packet filters and the stopped servers, which `Lab.recover` repairs. */
+/**
+ * Undoes everything but the packet filters and the stopped servers, which `Lab.recover` repairs. After a long
+ * partition, TCP waits up to two minutes for its next retransmission, so new pods end the wait.
+ */
 async function repair(lab: Lab, members: readonly ZooKeeperMember[]): Promise<void> {
   await lab.resolver.publish(lab.fabric.pods);
   for (const member of members) {
     member.writer.bytes = DEFAULT_WRITER.bytes;
     if (member.agent.pid === null) await replacePod(member);
   }
-  await lab.recover();
+  await lab.recover({ revive: () => Promise.all(members.map(replacePod)) });
 }
 
 async function stageIncident(
