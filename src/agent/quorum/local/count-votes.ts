@@ -151,7 +151,17 @@ function countHiddenVoters(
   const voterLinks = Math.max(0, links - observers);
   // If some of the proxy's inbound sockets are omitted, the pods cannot be counted.
   const isShown = sockets.coverage.kind !== 'truncated' && includesProxyInboundSockets(sockets);
-  return { ...match, voters: isShown ? Math.min(voterLinks, match.voters) : voterLinks };
+  if (!isShown) return { ...match, voters: voterLinks };
+  // A new address can be a client's, so it needs a connection beyond those of the members that have stalled.
+  const stalled = peerTable.rows.filter(
+    ({ member, proxyStatus }) => member?.observer === false && proxyStatus === 'stalled',
+  );
+  const listed = matchVoters(
+    input,
+    proxied.filter(({ member }) => member !== undefined),
+  );
+  const voters = Math.min(match.voters, Math.max(listed.voters, voterLinks - stalled.length));
+  return { ...match, voters: Math.min(voterLinks, voters) };
 }
 
 /** An observer whose name does not resolve may be any unidentified peer, and must not be counted as a voter. */

@@ -20,7 +20,14 @@ import {
 } from '../../connections/rows.ts';
 import { withTcpInfo } from '../../connections/tcp-info.ts';
 import { observe } from '../observation.ts';
-import { createSizedEnsemble, listCodes, ONE_SHOT, scanOnce, startScans } from '../scans.ts';
+import {
+  createSizedEnsemble,
+  listByName,
+  listCodes,
+  ONE_SHOT,
+  scanOnce,
+  startScans,
+} from '../scans.ts';
 import { LEARNER, LOOKING, PEER } from '../zookeeper-rows.ts';
 
 const [FIRST, SECOND] = PEERS;
@@ -172,4 +179,24 @@ test('a vanished client behind a proxy is no fault if all members are known, but
   assert.ok(listCodes(scanStalled(FIRST)).includes('stalled-link'));
   const withoutList = scanStalled('10.96.9.1', { ensemble: createSizedEnsemble(3) });
   assert.ok(listCodes(withoutList).includes('stalled-link'));
+});
+
+test('a new client at the proxy does not get the vote of a stalled follower, and a replaced pod does', () => {
+  const hosts = ['zk-0.zk', 'zk-1.zk', 'zk-2.zk'];
+  const names = new Map(
+    [POD, FIRST, SECOND].map((address, at) => [
+      hosts[at] ?? '',
+      { kind: 'published', addresses: [address], atMs: 0 } as const,
+    ]),
+  );
+  const stalled = [FIRST, SECOND].map((peer) => unanswered(captured(peer), 5));
+  const countVotes = (links: number) => {
+    const scans = startScans({ ensemble: listByName(...hosts), podName: 'zk-0' });
+    const rows = [...member(POD, 'leader'), ...istioSidecar(), ...hidden(2888, links), ...stalled];
+    for (const atMs of [1_000, 2_000, 3_000])
+      scans.scan(atMs, [...rows, captured(THIRD)], { names });
+    return scans.last().report.quorum.votes;
+  };
+  assert.equal(countVotes(2), 1);
+  assert.equal(countVotes(3), 2);
 });
