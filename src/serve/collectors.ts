@@ -240,7 +240,7 @@ export async function createCollectors(
       last = scan;
       pollers.startEnvoyIfPresent();
       if (server === null) return;
-      const current = `${fingerprintTopology(scan, pollers.getResults(), profile)};${isBacklogged}`;
+      const current = `${fingerprintTopology(scan, pollers.getResults(), profile)};${isBacklogged};${scan.isLeaderOverdue}`;
       if (current === topology) return;
       topology = current;
       server.invalidate();

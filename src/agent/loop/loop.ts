@@ -48,6 +48,7 @@ export interface SocketScanOutcome {
    * proxy hides its remote address.
    */
   readonly unattributed: boolean;
+  readonly isLeaderOverdue: PostScanActions['isLeaderOverdue'];
   /**
    * The remote IP addresses of connections on member-to-member ports that match no known member,
    * for example because a pod has restarted with a new address.
@@ -78,10 +79,15 @@ const LIVENESS_TIMEOUT_MS = 60_000;
 const SUSPENSION_THRESHOLD_MS = 1_500;
 
 /**
- * Polling speeds up by this factor while a fault is suspected, which detects a network partition
- * about a second earlier.
+ * Polling speeds up while a fault is suspected, which detects a network partition about a second
+ * earlier, and for the one scan that makes a member ready again.
  */
-const FAST_POLL_FACTOR = 4;
+const POLL_SPEEDUPS: Readonly<Record<PostScanActions['rescan'], number>> = {
+  'at-once': 20,
+  soon: 4,
+  later: 1,
+  none: 1,
+};
 
 /**
  * The functions through which the polling loop reads sockets, time and pod data. Tests and the demo
@@ -198,11 +204,12 @@ export function createAgent(
       ? retainSocketHistoryUntilRescan(evaluatorState, assessment.state)
       : assessment.state;
     const report = needsConfirmation ? published : assessment.report;
-    const { unattributed, unknownAddresses } = assessment;
+    const { unattributed, unknownAddresses, isLeaderOverdue } = assessment;
     podContext.onScan({
       report,
       listeners: observation.table?.listeners,
       unattributed,
+      isLeaderOverdue,
       unknownAddresses,
     });
     if (needsConfirmation) return;
@@ -246,8 +253,7 @@ export function createAgent(
 
   function scheduleNextPoll(latestMs = Number.POSITIVE_INFINITY): void {
     if (stopping) return;
-    const intervalMs =
-      rescan === 'soon' ? scan.hintIntervalMs / FAST_POLL_FACTOR : scan.hintIntervalMs;
+    const intervalMs = scan.hintIntervalMs / POLL_SPEEDUPS[rescan];
     const remainingMs = Math.max(0, latestMs - clock());
     const afterMs = needsConfirmation ? scan.confirmDelayMs : Math.min(intervalMs, remainingMs);
     const poll = (): void => {

@@ -316,7 +316,7 @@ export function createSocketPoller(
       (queryResults.server ?? queryResults.peers ?? queryResults.envoy) !== null;
     const isQuiet = isSettled(request);
     // A healthy member scans again `later` only to watch a queue, whose socket each poll rereads.
-    const expectsMore = rescan === 'soon' || (rescan === 'later' && !isQuiet);
+    const expectsMore = rescan === 'later' ? !isQuiet : rescan !== 'none';
     const isChanged =
       hasResponses || last.moved || expectsMore || (!isQuiet && haveCountersChanged());
     // Scan immediately if the local server has just started serving, because the server then has

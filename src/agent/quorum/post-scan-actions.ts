@@ -1,7 +1,7 @@
 import type { Link } from '../../common/model/link.ts';
 import type { Address } from '../../common/model/socket.ts';
 import { isStartingToRetransmit } from '../connections/stall.ts';
-import { isHeartbeatNewlyLate } from './connections/heartbeat.ts';
+import { getHeartbeatSettings, isHeartbeatNewlyLate } from './connections/heartbeat.ts';
 import {
   getSocketAge,
   isConnectionSeenInTwoScans,
@@ -21,9 +21,11 @@ export interface PostScanActions {
    * Whether the sidecar should read the socket table again even if the kernel's TCP counters show
    * no change. The value is `soon` if a second scan must confirm a new socket, a late heartbeat or
    * a retransmission. It is `later` if a socket queue may be stuck or the member is about to become
-   * ready.
+   * ready, and `at-once` if only the confirmation of a new socket keeps a serving member unready.
    */
-  readonly rescan: 'soon' | 'later' | 'none';
+  readonly rescan: 'at-once' | 'soon' | 'later' | 'none';
+  /** True if a follower has heard nothing from its leader for so long that its server must be asked whether writes wait. */
+  readonly isLeaderOverdue: boolean;
   /** Peer addresses that belong to no known member. They trigger a new DNS lookup of the members. */
   readonly unknownAddresses: readonly Address[];
   /**
@@ -40,6 +42,7 @@ export interface PostScanActions {
 
 export const NO_POST_SCAN_ACTIONS: PostScanActions = {
   rescan: 'none',
+  isLeaderOverdue: false,
   unknownAddresses: [],
   unattributed: false,
   links: new Map(),
@@ -50,6 +53,7 @@ export function planPostScanActions(evaluation: Evaluation): PostScanActions {
   const confirmed = sockets.links.filter((link) => isConnectionSeenInTwoScans(link, history));
   return {
     rescan: planRescan(evaluation),
+    isLeaderOverdue: isLeaderOverdue(evaluation),
     unknownAddresses: findAddressesToLookUp(evaluation),
     unattributed: sockets.links.some(({ path }) => path === 'unattributed'),
     links: new Map(confirmed.map(({ key, port }) => [key, port])),
@@ -70,18 +74,36 @@ function planRescan({
   observation,
   timeline,
 }: Evaluation): PostScanActions['rescan'] {
-  const needsConfirmation = listPeerSockets(allSockets).some(
-    (row) => getSocketAge(history, row).scans === 1 || isStartingToRetransmit(row),
-  );
-  if (needsConfirmation || [...heartbeats.values()].some(isHeartbeatNewlyLate)) return 'soon';
+  const rows = listPeerSockets(allSockets);
+  const hasNewSocket = rows.some((row) => getSocketAge(history, row).scans === 1);
   const isServing = getFreshServerStatus(observation)?.status.state === 'serving';
   const isRejoining =
     readiness.kind === 'out' && history.nowMs - timeline.roleSinceMs < REJOIN_WINDOW_MS;
+  if (isServing && isRejoining && hasNewSocket) return 'at-once';
+  const isSuspect =
+    rows.some(isStartingToRetransmit) || [...heartbeats.values()].some(isHeartbeatNewlyLate);
+  if (hasNewSocket || isSuspect) return 'soon';
   if (isServing && (isRejoining || readiness.kind === 'settling')) return 'soon';
   const isAlmostReady = readiness.kind === 'settling' || readiness.kind === 'awaiting-server';
   return isAlmostReady || hasPossiblyStuckQueue(history.queues, history.persistMs)
     ? 'later'
     : 'none';
+}
+
+/**
+ * A stall needs three more seconds to be confirmed. With a heartbeat each second, a leader that pauses for five
+ * seconds is therefore back in time.
+ */
+const OVERDUE_HEARTBEATS = 3.5;
+
+function isLeaderOverdue(evaluation: Evaluation): boolean {
+  const { quorumStatus, heartbeats, history } = evaluation;
+  const everyMs = getHeartbeatSettings(evaluation)?.heartbeat.everyMs;
+  if (quorumStatus.role !== 'learner' || everyMs === undefined) return false;
+  return [...heartbeats.values()].some(
+    ({ lastReceivedAtMs, observedEveryMs = everyMs }) =>
+      history.nowMs - lastReceivedAtMs >= OVERDUE_HEARTBEATS * observedEveryMs,
+  );
 }
 
 function findAddressesToLookUp({
