@@ -163,6 +163,18 @@ const CAUSES: readonly Case[] = [
     expected: 'Kubernetes cannot schedule zk-0 and zk-1. Too few members form a quorum with zk-2. ',
   },
   {
+    name: 'exits that a running member reports too',
+    series: [
+      ...runServer('zk-0'),
+      ...['zk-1', 'zk-2'].flatMap((pod) => [
+        ...stopServer(pod),
+        reportCause('zk-0', 'The server is not running on', 20, `member="${pod}",kind="exit"`),
+      ]),
+      ...killRepeatedly('zk-0', 'exporter'),
+    ],
+    expected: `The server is not running on zk-1 and zk-2. The cause is not known. ${adviseOnLog('zk-1')}`,
+  },
+  {
     name: 'an image that cannot be pulled, whose container has no previous log',
     series: [
       ...STOPPED,

@@ -61,7 +61,7 @@ function describeAllEvidence(
   const otherContainers = '<$pods>,container!~"quorum-probe(-.+)?"';
   return joinLines([
     ...selectPods(context),
-    defineQuery('$exited', 'quorum_probe_outage_cause{<$ensemble>,kind="exit"} > 0'),
+    defineQuery('$exited', EXITED_SERVERS),
     defineQuery('$running', RUNNING_SERVERS),
     defineQuery('$full', `${FULL_VOLUMES} unless on (pod) (${WORKING_MEMBERS})`),
     defineQuery('$killed', `${selectKilledContainers(otherContainers)} ${UNLESS_RUNNING}`),
@@ -95,6 +95,10 @@ function selectPods({ settings: { by }, records }: AlertContext): string[] {
     '{{ $isExplained := false }}',
   ];
 }
+
+const EXITS = 'quorum_probe_outage_cause{<$ensemble>,kind="exit"} > 0';
+/** A sidecar also reports the exits of its peers, so only the pods that are named count. */
+const EXITED_SERVERS = `(${EXITS} and on (pod) label_replace(count by (member) (${EXITS}), "pod", "$1", "member", "(.+)"))`;
 
 /**
  * kube-state-metrics does not know which container is the server. If the sidecar has seen its server run all the time, the
