@@ -90,7 +90,7 @@ const POLICY_WITHOUT_PEER_PORTS: Incident = {
   alert: 'QuorumLost',
   sentence:
     /A network fault, a policy or a failed node drops the packets (?:to|from) db-\d(?:(?:,| and) db-\d)*/,
-  headline: /NetworkPolicy clients-only does not allow ports 2888, 3888/,
+  headline: /NetworkPolicy \S+\/clients-only does not allow ports 2888, 3888/,
   cause: 'policy-blocks-peers',
   actions: ['allow-ports'],
   async inject({ namespace, pods, shell }) {
