@@ -196,12 +196,13 @@ test('mtu-black-hole does not explain a later outage, an exit or the loss of sma
 });
 
 test('mtu-black-hole is suspected if a new connection waits in vain for the segments before a later one', () => {
-  const hasFinding = (info: Partial<TcpInfo>) =>
+  const hasFinding = (info: Partial<TcpInfo>, link = LINK) =>
     listCodes(
-      scanEverySecond(startScans(), [0, 2], () => info, [...member(POD, 'other'), LINK]),
+      scanEverySecond(startScans(), [0, 2], () => info, [...member(POD, 'other'), link]),
     ).includes('mtu-black-hole');
   const gap = { outOfOrderSegments: 1, receivedBytes: 24, lastHeardMs: 6_000 };
   assert.equal(hasFinding(gap), true);
+  assert.equal(hasFinding(gap, row(`${POD}:3888`, `${PEER}:1`)), false, 'an idle connection');
   assert.equal(hasFinding({ ...gap, lastHeardMs: 1_500 }), false, 'an ordinary loss');
   assert.equal(hasFinding({ ...gap, outOfOrderSegments: 0 }), false, 'a slow leader');
   assert.equal(

@@ -3,9 +3,14 @@ import { type Address, formatFourTuple, type Socket } from '../../../common/mode
 import { detectTcpStall } from '../../connections/stall.ts';
 import { getConditionAge, isOneShotScan, type TrackedConditionKey } from '../conditions.ts';
 import type { QuorumEvaluationInput } from '../input.ts';
-import { getStallStartMs, groupSocketsByPeer, isConnectUnanswered } from './peer-connections.ts';
+import {
+  getStallStartMs,
+  groupPortSocketsByPeer,
+  groupSocketsByPeer,
+  isConnectUnanswered,
+} from './peer-connections.ts';
 
-type MtuInput = Pick<QuorumEvaluationInput, 'sockets' | 'history'>;
+type MtuInput = Pick<QuorumEvaluationInput, 'sockets' | 'history' | 'settings'>;
 
 /**
  * Data from a peer shows that small packets still get through only if it arrives at least this long
@@ -116,9 +121,13 @@ export function updateLargePacketLosses(
         !hasRecovered && nowMs - seenMs <= RETENTION_MS && !losesSmallPackets(address),
     ),
   );
+  const { quorum } = input.settings.profile;
+  // Other connections may be idle, and their gap may have been filled long ago.
+  const busy = quorum.kind === 'hub' ? groupPortSocketsByPeer(sockets, quorum.port) : null;
   for (const [address, rows] of groupSocketsByPeer(sockets)) {
     for (const row of rows) {
-      const evidence = hasLastingGap(row) ? 'gap' : findConfirmedMtuBlackHoleEvidence(input, row);
+      const hasGap = hasLastingGap(row) && busy?.get(address)?.includes(row);
+      const evidence = hasGap ? 'gap' : findConfirmedMtuBlackHoleEvidence(input, row);
       if (evidence !== null) losses.set(address, { row, evidence, seenMs: nowMs });
     }
   }
