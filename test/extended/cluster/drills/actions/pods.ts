@@ -6,7 +6,7 @@ import { findOwner, listMembers, locateOnNode, lookUpPod } from '../lookups.ts';
 import type { Action } from './action.ts';
 
 const EXCEEDED_QUOTA = /exceeded quota: ([\w-]+), requested: (\w+)=\d+, .*?limited: \2=(\d+)/;
-const CLOSED_PORTS = /NetworkPolicy (\S+) does not allow ports (\d+(?:, \d+)*)/;
+const CLOSED_PORTS = /NetworkPolicy \S+\/(\S+) does not allow ports (\d+(?:, \d+)*)/;
 const HEAP_SIZE = /(?<=-Xmx)\d+/;
 /** No step says how much is enough, so a limit is raised generously. */
 const RAISE_FACTOR = 10;
