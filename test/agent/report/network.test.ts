@@ -175,14 +175,14 @@ function loseLargePackets() {
 test('mtu-black-hole outlasts its socket and a short return to the quorum', () => {
   const scan = loseLargePackets();
   assert.equal(scan([6, 20], member(POD, 'other'))[0], 'mtu-black-hole');
-  assert.ok(!scan([21, 29], [...member(POD, 'other'), LINK]).includes('mtu-black-hole'));
+  assert.equal(scan([21, 29], [...member(POD, 'other'), LINK])[0], 'mtu-black-hole');
   assert.equal(scan([30, 60], member(POD, 'other'))[0], 'mtu-black-hole');
   assert.equal(scan([61, 70], member(POD, 'other'))[0], 'no-quorum');
 });
 
 test('mtu-black-hole does not explain a later outage, an exit or the loss of small packets', () => {
   const recovered = loseLargePackets();
-  recovered([6, 25], [...member(POD, 'other'), LINK]);
+  assert.ok(!recovered([6, 25], [...member(POD, 'other'), LINK]).includes('mtu-black-hole'));
   assert.ok(!recovered([26, 30], member(POD, 'other')).includes('mtu-black-hole'));
   assert.ok(!loseLargePackets()([6, 8], []).includes('mtu-black-hole'));
   const syn = row(`${POD}:40001`, `${PEER}:3888`, undefined, {

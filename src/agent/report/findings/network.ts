@@ -12,7 +12,6 @@ import {
   type RecentTraffic,
 } from '../../quorum/connections/traffic.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
-import { isReadyAndInQuorum } from '../../quorum/local/quorum-status.ts';
 import { formatPeer, formatSockets } from '../format.ts';
 import type { FindingWithoutSeverity, ProblemDetector } from './finding.ts';
 
@@ -32,8 +31,7 @@ const FAULTS_OF_THE_PROCESS: readonly (ServerFault | null)[] = [
 
 function detectMtuBlackHole(evaluation: Evaluation): FindingWithoutSeverity | null {
   const { largePacketLosses, history, quorumStatus } = evaluation;
-  const isUnexplained =
-    !isReadyAndInQuorum(evaluation) && !FAULTS_OF_THE_PROCESS.includes(quorumStatus.fault);
+  const isUnexplained = !FAULTS_OF_THE_PROCESS.includes(quorumStatus.fault);
   const losses = [...largePacketLosses].filter(
     ([, { seenMs }]) => isUnexplained || seenMs === history.nowMs,
   );
