@@ -13,7 +13,11 @@ function createMember(
 ): ObservedMember {
   const body = series.map((one) => `quorum_probe_outage_cause${one}\n`).join('');
   return {
-    writes: [{ atMs: END_MS - 1000, value: commits }],
+    // The second write waits for the repair, and then commits.
+    writes: [
+      { atMs: END_MS - 7000, value: commits },
+      { atMs: END_MS - 1000, value: true },
+    ],
     reports: [{ atMs, value: { findings: [] } }],
     scrapes: [{ atMs, value: { state: 'up', body } }],
   };

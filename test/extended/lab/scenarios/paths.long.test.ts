@@ -21,7 +21,7 @@ const LOSSY_MS = 75_000;
 const TUNNEL_BYTES = 1_300;
 const BLACK_HOLE_MS = 12_000;
 const SLOW_MS = 60_000;
-/** This timeout is long because the probe keeps reporting packet loss for a minute. */
+/** This timeout is long because the probe keeps reporting packet loss for up to a minute. */
 const QUIET_MS = 120_000;
 /** A slow reader alternates between being paused and running for these times. */
 const PAUSED_MS = 450;

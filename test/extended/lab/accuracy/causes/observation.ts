@@ -1,6 +1,7 @@
 /** Reads what a person would see at the end of a fault. This file does no I/O. */
 import type { Report } from '../../../../../src/common/model/report.ts';
 import { groupFindingsByCause } from '../../../../../src/common/problems/finding-groups.ts';
+import { WRITE_TIMEOUT_MS } from '../../harness/client.ts';
 import type { Scrape } from '../alerts/recording.ts';
 import type { Sample } from '../score.ts';
 import type { FaultKind } from './grades.ts';
@@ -42,11 +43,14 @@ export function observeCause(
   endMs: number,
   codeBySentence: Readonly<Record<string, string>>,
 ): CauseObservation {
-  const listRecent = <Value>(samples: readonly Sample<Value>[]): Value[] =>
+  const listRecent = <Value>(samples: readonly Sample<Value>[], untilMs = endMs): Value[] =>
     samples
-      .filter(({ atMs }) => atMs < endMs && atMs >= endMs - MAX_AGE_MS)
+      .filter(({ atMs }) => atMs < untilMs && atMs >= endMs - MAX_AGE_MS)
       .map(({ value }) => value);
-  const failing = members.filter(({ writes }) => listRecent(writes).every((one) => one === false));
+  // A later write can commit because the fault has been repaired.
+  const failing = members.filter(({ writes }) =>
+    listRecent(writes, endMs - WRITE_TIMEOUT_MS).every((one) => one === false),
+  );
   const partial = failing.length > 0 ? 'some' : 'none';
   const reports = members.flatMap((member) => listRecent(member.reports).slice(-1));
   const scrapes = members.flatMap((member) => listRecent(member.scrapes).slice(-1));
