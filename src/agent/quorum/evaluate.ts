@@ -31,7 +31,7 @@ import {
   updatePeerTrafficTotals,
 } from './connections/traffic.ts';
 import { evaluateEnsemble } from './ensemble/evaluate-ensemble.ts';
-import type { Evaluation } from './evaluation.ts';
+import { type Evaluation, isReadyAndInQuorum } from './evaluation.ts';
 import type { PeerConnectionHistory, QuorumEvaluationInput } from './input.ts';
 import { findRequiredVotes } from './local/active-voters.ts';
 import { updateConnectFailures } from './local/connect-failures.ts';
@@ -39,7 +39,7 @@ import { isDedicatedLeader } from './local/dedicated-leader.ts';
 import { findFaultyPeers } from './local/faulty-peers.ts';
 import { describeNeededPeers, evaluateConfiguredPeers } from './local/missing-peers.ts';
 import { updateOldAddresses } from './local/old-addresses.ts';
-import { evaluateQuorumStatus, isReadyAndInQuorum } from './local/quorum-status.ts';
+import { evaluateQuorumStatus } from './local/quorum-status.ts';
 import { keepsExiting, updateServerExits } from './local/server-exits.ts';
 import { markSharedHost } from './local/shared-host.ts';
 import { rejectClientAddresses } from './members/client-addresses.ts';
@@ -121,9 +121,9 @@ function evaluateScan(
 
   // Is the pod ready?
   const ready = evaluateReadiness(conclusions, previous);
-  const serverExits = updateServerExits(previous.serverExits, input, quorumStatus, ready.readiness);
-  const isInOutage = previous.outages.reported.length > 0;
   const isWorking = isReadyAndInQuorum({ quorumStatus, ...ready });
+  const serverExits = updateServerExits(previous.serverExits, input, quorumStatus, isWorking);
+  const isInOutage = previous.outages.reported.length > 0;
   return {
     ...conclusions,
     ...ready,

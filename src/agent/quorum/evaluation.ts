@@ -67,3 +67,11 @@ export interface Evaluation extends QuorumRuleInput, PeerNetworkHistory, Ensembl
   readonly bootstrap: BootstrapReadinessState;
   readonly missingPods: MissingPodState;
 }
+
+/** Being in the quorum is not enough, because a member that keeps joining and dropping out is in it for moments at a time. */
+export function isReadyAndInQuorum({
+  quorumStatus,
+  readiness,
+}: Pick<Evaluation, 'quorumStatus' | 'readiness'>): boolean {
+  return quorumStatus.inQuorum.kind === 'in' && readiness.kind === 'ready';
+}

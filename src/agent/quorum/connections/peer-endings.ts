@@ -4,8 +4,12 @@
  */
 import type { Link } from '../../../common/model/link.ts';
 import type { PortSpec } from '../../../common/model/profile.ts';
-import type { Address, SocketTable } from '../../../common/model/socket.ts';
-import { formatFourTuple, type ShortLivedConnection } from '../../../common/model/socket.ts';
+import {
+  type Address,
+  formatFourTuple,
+  type ShortLivedConnection,
+  type SocketTable,
+} from '../../../common/model/socket.ts';
 import { memoizeByObject } from '../../../common/util/pure/collections.ts';
 import { findMemberByAddress } from '../members/resolve-members.ts';
 import { getHeartbeatSettings, type PeerHeartbeatOutage } from './heartbeat.ts';

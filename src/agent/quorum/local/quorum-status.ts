@@ -1,5 +1,4 @@
 import { isPeerPort, type PortSpec } from '../../../common/model/profile.ts';
-import type { Readiness } from '../../../common/model/readiness.ts';
 import { includesAllListenersOnPort } from '../../../common/model/socket.ts';
 import type { ServerFault } from '../../../common/model/vocabulary.ts';
 import type { QuorumRuleInput } from '../connections/peer-table.ts';
@@ -74,14 +73,6 @@ export function evaluateQuorumStatus(input: QuorumRuleInput): QuorumStatus {
       ? OUT_OF_QUORUM
       : inQuorumByLinks;
   return { ...result, inQuorum, inQuorumByLinks, serving, isolation, fault };
-}
-
-/** Being in the quorum is not enough, because a member that keeps joining and dropping out is in it for moments at a time. */
-export function isReadyAndInQuorum(member: {
-  readonly quorumStatus: QuorumStatus;
-  readonly readiness: Readiness;
-}): boolean {
-  return member.quorumStatus.inQuorum.kind === 'in' && member.readiness.kind === 'ready';
 }
 
 /**

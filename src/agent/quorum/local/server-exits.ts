@@ -1,7 +1,6 @@
 /** Counts the exits of the local server, because each new start would otherwise look like the first. */
-import type { Readiness } from '../../../common/model/readiness.ts';
 import type { QuorumRuleInput } from '../connections/peer-table.ts';
-import { isReadyAndInQuorum, type QuorumStatus } from './quorum-status.ts';
+import type { QuorumStatus } from './quorum-status.ts';
 
 export interface ServerExits {
   /** The inodes of the server's listeners, or null while it is not running. */
@@ -22,20 +21,18 @@ const RECENT_MS = 360_000;
 export function updateServerExits(
   before: ServerExits,
   { sockets, history }: QuorumRuleInput,
-  quorumStatus: QuorumStatus,
-  readiness: Readiness,
+  { role }: QuorumStatus,
+  isWorking: boolean,
 ): ServerExits {
   const listeners =
-    quorumStatus.role === 'absent'
+    role === 'absent'
       ? null
       : sockets.listeners.flatMap(({ rows }) => rows.flatMap(({ inode }) => inode ?? []));
   const earlier = before.listeners;
   const hasExited = earlier !== null && (listeners === null || areAllReplaced(earlier, listeners));
   return {
     listeners,
-    sinceReady: isReadyAndInQuorum({ quorumStatus, readiness })
-      ? 0
-      : before.sinceReady + Number(hasExited),
+    sinceReady: isWorking ? 0 : before.sinceReady + Number(hasExited),
     timesMs: hasExited ? [...before.timesMs, history.nowMs].slice(-MIN_EXITS) : before.timesMs,
   };
 }

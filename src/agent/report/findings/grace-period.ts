@@ -1,6 +1,5 @@
 import { hasConditionLasted, type TrackedConditionKey } from '../../quorum/conditions.ts';
-import type { Evaluation } from '../../quorum/evaluation.ts';
-import { isReadyAndInQuorum } from '../../quorum/local/quorum-status.ts';
+import { type Evaluation, isReadyAndInQuorum } from '../../quorum/evaluation.ts';
 import { countReachableVoters } from './peer-facts.ts';
 
 /** The time that a server may need to find its peers after it starts. */

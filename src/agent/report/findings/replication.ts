@@ -1,8 +1,7 @@
 import { formatFindingRemedy } from '../../../common/problems/finding-remedies.ts';
 import { formatDuration } from '../../../common/util/pure/duration.ts';
 import { formatNameList } from '../../../common/util/pure/lists.ts';
-import type { Evaluation } from '../../quorum/evaluation.ts';
-import { isReadyAndInQuorum } from '../../quorum/local/quorum-status.ts';
+import { type Evaluation, isReadyAndInQuorum } from '../../quorum/evaluation.ts';
 import { getFreshServerStatus } from '../../quorum/local/server-faults.ts';
 import { formatPeerConnectionEvidence } from '../format.ts';
 import { hasSymptomLasted } from './durations.ts';
