@@ -22,7 +22,7 @@ import type {
   Report,
   Verdict,
 } from '../../common/model/report.ts';
-import { createTcpStateCounts, isLoopback } from '../../common/model/socket.ts';
+import { createTcpStateCounts, isLoopback, type TcpInfo } from '../../common/model/socket.ts';
 import { formatPrimaryFinding } from '../../common/problems/finding-groups.ts';
 import { isOneShotScan } from '../quorum/conditions.ts';
 import {
@@ -267,7 +267,7 @@ function reportLinks(evaluation: Evaluation): Report['links'] {
         unackedBytes,
         peer: names.get(peer) ?? peer,
         stalledMs: state === 'stalled' ? getStallDurationMs(link, history) : null,
-        vitals: getPeerFacingSocket(link)?.tcpInfo ?? null,
+        vitals: toLinkVitals(getPeerFacingSocket(link)?.tcpInfo),
       };
     });
 }
@@ -322,4 +322,11 @@ function countStalledLinks({ peerTable }: Evaluation, links: readonly Link[]): n
   const own = links.filter(({ state }) => state === 'stalled').length;
   const hidden = links.filter((link) => link.peer === null && isLinkEstablished(link)).length;
   return own + Math.min(hidden, countPeersAtProxy(peerTable.rows, 'stalled'));
+}
+
+/** The count of reordered segments serves only the evaluation, and is not in the report's schema. */
+function toLinkVitals(tcpInfo: TcpInfo | undefined): Report['links'][number]['vitals'] {
+  if (tcpInfo === undefined) return null;
+  const { outOfOrderSegments: _, ...vitals } = tcpInfo;
+  return vitals;
 }
