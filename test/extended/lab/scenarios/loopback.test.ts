@@ -77,7 +77,12 @@ describe('three members behind a mesh that delivers to 127.0.0.1', {
       record(createEmptyOutcome('mesh, old loopback delivery', 'healthy, wildcard listeners'));
       assert.deepEqual(alarms(), []);
       assert.deepEqual(await agreement.takeDisagreements(), []);
-      for (const { report } of ensemble.watch.states) {
+      // A follower with the highest ID opens all its connections itself, so it cannot see how the mesh delivers.
+      const receiving = ensemble.watch.states.filter(({ report }) =>
+        report?.links.some(({ direction }) => direction === 'inbound'),
+      );
+      assert.ok(receiving.length >= 2, `${receiving.length} members have an inbound connection`);
+      for (const { report } of receiving) {
         assert.deepEqual(report?.mesh, { kind: 'istio-sidecar', inbound: 'loopback' });
       }
     } finally {
