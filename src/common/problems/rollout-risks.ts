@@ -33,7 +33,7 @@ export interface RiskAcceptance {
   readonly acceptedRisks: readonly RolloutRisk[];
 }
 
-/** A check or a refusal without a risk cannot be overridden. */
+/** Returns true if `--accept-risk` names this risk. A refusal that has no risk code cannot be overridden. */
 export function isAccepted({ acceptedRisks }: RiskAcceptance, risk: RolloutRisk | null): boolean {
   return risk !== null && acceptedRisks.includes(risk);
 }

@@ -103,7 +103,10 @@ const RETENTION_MS = 60_000;
 /** A member can rejoin with small packets alone, and then works until its next large write has stalled. */
 const RECOVERY_MS = 10_000;
 
-/** Remembers each loss beyond its socket. A new connection does not show a repair, because its first packets are small. */
+/**
+ * Remembers that large packets to a peer were lost, even after that connection has closed. A new connection does not
+ * prove that the path is repaired, because its first packets are small.
+ */
 export function updateLargePacketLosses(
   before: LargePacketLosses,
   input: MtuInput,

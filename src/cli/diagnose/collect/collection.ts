@@ -483,7 +483,7 @@ export const savedEnsembleDataSchema = z.strictObject({
   isParallel: z.boolean().default(false),
   /** The command that the StatefulSet needs so that a deleted pod gets the newest template. */
   strategyPatch: printableTextSchema.optional(),
-  /** The problems of the Kubernetes resources around the pods. Saved folders fix the name of this key. */
+  /** The problems of the Kubernetes resources around the pods. Do not rename the key, because the folders of `diagnose --save` store it. */
   surroundings: z.array(resourceFinding).max(64),
   /** The kinds of objects that show whether a member could rejoin, but that could not be listed. */
   unreadKinds: printableLinesSchema.optional(),
