@@ -87,6 +87,8 @@ export const FINDING_REMEDIES = {
   'silent-peer':
     "Check the peer's pod first: whether it is running, CPU throttling, garbage collection and disk latency. Then check both nodes and any packet filter between them (NetworkPolicy, security group, CNI).",
   'peer-connecting': 'Check the network policies for the PEER_PORTS (`kubectl get networkpolicy`).',
+  'peers-refuse-connections':
+    'Check that the other servers are running (`kubectl get pod`). If they are, check the network policies and firewalls for the PEER_PORTS (`kubectl get networkpolicy`).',
   'peer-missing':
     'Check the pods first (`kubectl get pod`, `kubectl logs`). If they are running, read their quorum-probe reports, and only then check the network policies between the pods.',
   'port-in-no-service':

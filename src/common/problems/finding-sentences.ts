@@ -62,6 +62,7 @@ export const FINDING_SENTENCES: Readonly<Record<FindingCode, FindingSentence | n
   'stalled-link': { sentence: 'packets-lost', explains: 'lost-connections' },
   'silent-peer': { sentence: 'peers-silent', explains: 'lost-connections' },
   'peer-connecting': { sentence: 'packets-lost', explains: 'lost-connections' },
+  'peers-refuse-connections': { sentence: 'peers-refuse', explains: 'lost-connections' },
   'peer-missing': { sentence: 'peers-out' },
   'port-in-no-service': { sentence: 'port-unlisted', explains: 'lost-connections' },
   'proxy-missing-upstream': null,

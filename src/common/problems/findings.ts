@@ -452,6 +452,14 @@ export const FINDING_CODES = [
     traits: ['network-fault'],
   },
   {
+    code: 'peers-refuse-connections',
+    severity: 'warning',
+    forMs: 0,
+    alerts: { coveredBy: 'QuorumMemberOut' },
+    writes: WRITES_CONTINUE,
+    role: 'symptom',
+  },
+  {
     code: 'peer-missing',
     severity: 'warning',
     forMs: 10_000,

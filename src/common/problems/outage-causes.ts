@@ -30,6 +30,7 @@ export const MEMBER_CAUSES = [
   'port-closed',
   'former-voters',
   'mesh-path-failed',
+  'peers-refuse',
   'commits-stalled',
   'syncing',
   'member-lists-differ',
@@ -125,6 +126,10 @@ export const OUTAGE_SENTENCES: Readonly<Record<MemberCause | OutageReason, Outag
   'port-closed': defineCause('The server has not opened all its ports on'),
   'former-voters': defineCause('The server still counts the voters of former pods on'),
   'mesh-path-failed': defineCause('New connections through the service mesh fail on'),
+  // The sidecar of a stopped server reports that itself, with a sentence that ranks higher.
+  'peers-refuse': defineCause(
+    'A firewall, a proxy or a stopped server rejects the connection attempts of',
+  ),
   'commits-stalled': defineCause('Commits have stalled, as with a full or slow disk, on'),
   syncing: defineCause('The server is still copying the data of its leader on'),
   'member-lists-differ': defineCause('The members have different member lists', WHOLE),

@@ -389,6 +389,13 @@ const CASES: Readonly<Record<FindingCode, () => Report | Promise<Report>>> = {
     return ensemble.getReport(0);
   },
   'client-connection-limit': () => scanSockets([...MESHED, ...passthroughClients(60)]),
+  'peers-refuse-connections': () =>
+    getLastReport(
+      repeatScan(LOOKING, 40).map((step, second) => ({
+        ...step,
+        counters: counters({ attemptFails: second }),
+      })),
+    ),
   'cannot-join-leader': () =>
     scanSockets(LOOKING, { queryResults: createSecondLeaderStep().queryResults ?? {} }),
   'file-descriptors-exhausted': () => {

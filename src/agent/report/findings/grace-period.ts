@@ -1,4 +1,8 @@
-import { hasConditionLasted, type TrackedConditionKey } from '../../quorum/conditions.ts';
+import {
+  getConditionAge,
+  hasConditionLasted,
+  type TrackedConditionKey,
+} from '../../quorum/conditions.ts';
 import { type Evaluation, isReadyAndInQuorum } from '../../quorum/evaluation.ts';
 import { countReachableVoters } from './peer-facts.ts';
 
@@ -36,6 +40,10 @@ export function isInStartupOrElectionGracePeriod(evaluation: Evaluation): boolea
  */
 export function hasOutageExceededGracePeriod(evaluation: Evaluation): boolean {
   return !isServerStartingUp(evaluation) && hasOutageLasted(evaluation, ELECTION_GRACE_MS);
+}
+
+export function getEndOfElectionGraceMs({ history }: Evaluation): number {
+  return getConditionAge(history, OUTAGE).sinceMs + ELECTION_GRACE_MS;
 }
 
 export function hasOutageLasted({ history }: Evaluation, durationMs: number): boolean {

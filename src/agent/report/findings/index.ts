@@ -48,6 +48,7 @@ import { PRIMARY_DETECTORS } from './primaries.ts';
 import { QUORUM_DETECTORS } from './quorum.ts';
 import { attributeSilenceToConfiguration } from './quorum-causes/index.ts';
 import { type RankedFinding, type RankingContext, rankFindings } from './ranking.ts';
+import { detectRefusedAttempts, omitExplainedRefusals } from './refused-attempts.ts';
 import { haveCommitsStalled, REPLICATION_DETECTORS } from './replication.ts';
 import { SERVER_DETECTORS } from './server.ts';
 import { appendNotServingReason, SERVER_STATUS_DETECTORS } from './server-status.ts';
@@ -58,6 +59,7 @@ import { detectUnlistedFollowers } from './unlisted-followers.ts';
 const DETECTORS: readonly ProblemDetector[] = [
   ...QUORUM_DETECTORS,
   ...CONNECT_FAILURE_DETECTORS,
+  detectRefusedAttempts,
   ...SERVER_DETECTORS,
   ...SERVER_STATUS_DETECTORS,
   ...REPLICATION_DETECTORS,
@@ -132,7 +134,8 @@ function explainFindings(
   evaluation: Evaluation,
 ): readonly FindingWithoutSeverity[] {
   const isTransient = isInStartupOrElectionGracePeriod(evaluation);
-  const drafts = attributeSilenceToAbsentPods(addPastSilences(lasting, evaluation), evaluation)
+  const current = omitExplainedRefusals(lasting);
+  const drafts = attributeSilenceToAbsentPods(addPastSilences(current, evaluation), evaluation)
     .map((draft) => attributeSilenceToConfiguration(draft, evaluation))
     .map((draft) => attributeToLoneServer(draft, evaluation))
     .map((draft) => appendNotServingReason(draft, evaluation.observation))

@@ -40,6 +40,11 @@ const MIN_FAILED_RATIO = 0.2;
  */
 const MAX_RESETS_PER_FAILURE = 3;
 /**
+ * A proxy that has delivered connections before needs this many to be suspected. Behind a firewall
+ * that rejected its attempts, it sent about 1.15, because it reset only the server's connections.
+ */
+const MIN_RESETS_PER_FAILURE_AFTER_SUCCESS = 1.5;
+/**
  * The number of closed outbound connections that suggests that the mesh proxy cannot deliver them.
  * A healthy election closes only one or two connections per pair of members.
  */
@@ -90,7 +95,8 @@ export function detectProxyForwardingToLoopback(
       'no connection comes from 127.0.0.6, which the mesh proxy would use as its source address if it forwarded traffic to the pod IP',
       ...resets,
     ],
-    cause: `${GENERIC_CAUSE} Failed connections do not prove this fault, because a proxy that rejects the peers, for example over a TLS mismatch, can look the same.`,
+    sentence: { id: 'peers-refuse' },
+    cause: `${GENERIC_CAUSE} Failed connections do not prove this fault, because a firewall or a proxy that rejects the peers, for example over a TLS mismatch, can look the same.`,
     remedy: `Confirm the cause before you change anything: run quorum-probe diagnose, set --ask envoy, or look for 127.0.0.1 in the output of \`kubectl exec POD -c istio-proxy -- pilot-agent request GET clusters | grep "^inbound"\`. If it is confirmed, apply one of these fixes. ${listAllRemedies(evaluation)}`,
   });
 }
@@ -144,7 +150,7 @@ function isPortReachableOnLoopback({ table }: Evaluation, port: number): boolean
   );
 }
 
-type FindingDetails = Pick<FindingWithoutSeverity, 'certainty' | 'evidence' | 'cause' | 'remedy'>;
+type FindingDetails = CauseAndRemedy & Pick<FindingWithoutSeverity, 'certainty' | 'evidence'>;
 
 function buildFinding(
   listeners: readonly Listener[],
@@ -312,7 +318,7 @@ function findClosedAttempts(evaluation: Evaluation): string[] {
 const OUTBOUND_CAPTURE_PORT = 15_001;
 
 function findRisingCounters(
-  { counterSamples, observation }: Evaluation,
+  { counterSamples, observation, history }: Evaluation,
   now: KernelTcpCounters,
   sinceMs: number,
 ): string[] | null {
@@ -321,6 +327,7 @@ function findRisingCounters(
   const fails = (now.attemptFails ?? 0) - (oldest.counters.attemptFails ?? 0);
   const resets = (now.outRsts ?? 0) - (oldest.counters.outRsts ?? 0);
   if (fails < MIN_FAILED_ATTEMPTS || !areResetsFromFailedAttempts(fails, resets)) return null;
+  if (history.everLinked && resets < fails * MIN_RESETS_PER_FAILURE_AFTER_SUCCESS) return null;
   const seconds = Math.round((observation.nowMs - oldest.atMs) / 1000);
   return [
     `the kernel's TCP counter AttemptFails rose by ${fails} and OutRsts by ${resets} in the last ${seconds} s`,

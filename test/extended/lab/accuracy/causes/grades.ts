@@ -20,17 +20,21 @@ export const NETWORK_CAUSES = [
 export const HANG_CAUSES = ['unread-bytes', 'accept-queue-backlog', 'server-unresponsive'];
 /** These sentences name both a hung server and the network as suspects. */
 const SILENCE = ['peers-silent', 'own-peers-silent'];
+/** These name both stopped servers and a firewall as suspects. */
+const REFUSAL = ['peers-refuse-connections', 'peers-refuse'];
 const NETWORK = [...NETWORK_CAUSES, ...SILENCE, 'packets-lost', 'own-packets-lost'];
 
 const RIGHT_CODES = {
   exit: {
     causes: ['client-port-closed', 'server-keeps-exiting', 'server-stopped', 'server-restarted'],
+    symptoms: REFUSAL,
   },
   hang: {
     causes: [...HANG_CAUSES, ...SILENCE, 'server-hung'],
     symptoms: ['silent-peer', 'stalled-link', 'slow-peer'],
   },
   network: { causes: [...NETWORK, 'election-port-blocked'] },
+  rejection: { causes: [...REFUSAL, ...NETWORK] },
   'packet-loss': { causes: ['lossy-link', 'packet-loss'], symptoms: [...NETWORK, 'slow-peer'] },
   mtu: { causes: ['mtu-black-hole', 'large-packets-lost'], symptoms: NETWORK },
   'absent-pod': { causes: ['members-unresolved', 'pods-absent', 'only-pod'] },

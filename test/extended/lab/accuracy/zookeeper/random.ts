@@ -81,8 +81,8 @@ export const FAULTS: readonly Fault[] = [
   },
   {
     name: 'connections reset',
-    kind: 'network',
-    causes: NETWORK_CAUSES,
+    kind: 'rejection',
+    causes: ['peers-refuse-connections', ...NETWORK_CAUSES],
     inject: (victim) => filterPodTraffic(victim, '-p tcp -j REJECT --reject-with tcp-reset'),
   },
   {
