@@ -156,6 +156,7 @@ function countHiddenVoters(
   const stalled = peerTable.rows.filter(
     ({ member, proxyStatus }) => member?.observer === false && proxyStatus === 'stalled',
   );
+  if (stalled.length === 0) return { ...match, voters: Math.min(voterLinks, match.voters) };
   const listed = matchVoters(
     input,
     proxied.filter(({ member }) => member !== undefined),
