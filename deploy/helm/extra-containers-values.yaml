@@ -6,7 +6,7 @@ podLabels:
   quorum-probe: observed
 extraContainers:
   - name: quorum-probe
-    image: quorum-probe:0.11.0
+    image: quorum-probe:0.12.0
     ports:
       - name: quorum-probe
         containerPort: 4888

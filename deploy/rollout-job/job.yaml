@@ -133,7 +133,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: rollout
-          image: quorum-probe-rollout:0.11.0
+          image: quorum-probe-rollout:0.12.0
           # This timeout applies to the wait before the first eviction and after each eviction. Helm's
           # timeout applies to the whole Job, and its default of five minutes would end first. For
           # three pods, run `helm upgrade --timeout 45m`, and add ten minutes for each further pod.

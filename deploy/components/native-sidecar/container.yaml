@@ -8,7 +8,7 @@ spec:
       initContainers:
         - name: quorum-probe
           restartPolicy: Always
-          image: quorum-probe:0.11.0
+          image: quorum-probe:0.12.0
           ports:
             - name: quorum-probe
               containerPort: 4888

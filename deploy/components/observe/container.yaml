@@ -5,7 +5,7 @@
   path: /spec/template/spec/containers/-
   value:
     name: quorum-probe
-    image: quorum-probe:0.11.0
+    image: quorum-probe:0.12.0
     ports:
       - name: quorum-probe
         containerPort: 4888

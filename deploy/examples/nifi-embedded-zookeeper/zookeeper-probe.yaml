@@ -2,7 +2,7 @@
   path: /spec/template/spec/containers/-
   value:
     name: quorum-probe-zookeeper
-    image: quorum-probe:0.11.0
+    image: quorum-probe:0.12.0
     ports:
       - name: quorum-probe-zk
         containerPort: 4889

@@ -18,4 +18,4 @@ configMapGenerator:
 images:
   # Add your registry here, for example newName: registry.example.com/quorum-probe
   - name: quorum-probe
-    newTag: 0.11.0
+    newTag: 0.12.0

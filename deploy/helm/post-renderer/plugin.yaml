@@ -5,7 +5,7 @@
 apiVersion: v1
 type: postrenderer/v1
 name: quorum-probe
-version: 0.11.0
+version: 0.12.0
 runtime: subprocess
 runtimeConfig:
   platformCommand:
