@@ -9,6 +9,7 @@ import { STATUS_PAGE_SECTIONS } from '../../src/page/render.ts';
 import { createPageRouter } from '../../src/page/router.ts';
 import { createRunbookRouter } from '../../src/page/runbook/router.ts';
 import { STREAM_LIMITS, type StreamLimits } from '../../src/page/stream.ts';
+import { PROFILES_WITH_LOGS } from '../../src/systems/logs.ts';
 import { createFakePageView, type FakeView } from './fake-view.ts';
 import { createPageState, STATES } from './states.ts';
 
@@ -23,7 +24,7 @@ async function serve(t: TestContext, limits: Partial<StreamLimits> = {}): Promis
     express().use(
       createPageRouter(fake.view, { ...STREAM_LIMITS, ...limits }),
       createRunbookRouter({
-        builtInProfiles: [],
+        builtInProfiles: [...PROFILES_WITH_LOGS.values()],
         profile: STATES.leader.profile,
         getReport: fake.view.report,
       }),

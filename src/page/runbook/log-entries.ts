@@ -33,7 +33,7 @@ function nameLogSource(title: string, { code }: LogSignature): string {
 /** Describes the signatures of one code. Systems that have the same text share a paragraph. */
 function describeSignatures(signatures: readonly SystemSignature[]): string {
   const byRemedy = Map.groupBy(signatures, ({ signature }) =>
-    renderRemedyMarkdown(readSignatureSteps(signature), signature.code, escapeMarkdown),
+    renderRemedyMarkdown(readSignatureSteps(signature), signature.code, renderRemedyText),
   );
   return [...byRemedy]
     .flatMap(([remedy, sameRemedy]) => [
@@ -53,6 +53,11 @@ function describeMeaning({ title, cause, symptom }: LogSignature): string {
 
 function listSystems(signatures: readonly SystemSignature[]): string {
   return [...new Set(signatures.map(({ system }) => escapeMarkdown(system)))].join(', ');
+}
+
+/** The reader of a served entry has no checkout, so the path of a manual page becomes a link. */
+function renderRemedyText(text: string): string {
+  return escapeMarkdown(text).replace(/\bdeploy\/([A-Z-]+\.md(?:#[a-z\d-]+)?)/g, '[$1]($1)');
 }
 
 /**
