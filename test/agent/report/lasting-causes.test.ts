@@ -7,6 +7,7 @@ import type { EvaluationSettings } from '../../../src/common/model/settings.ts';
 import type { ShortLivedConnection, Socket } from '../../../src/common/model/socket.ts';
 import { buildTable, member, POD, row, unanswered } from '../connections/rows.ts';
 import { withTcpInfo } from '../connections/tcp-info.ts';
+import { counters } from '../quorum/observation.ts';
 import { listByName, listCodes, startScans } from '../quorum/scans.ts';
 import { LEADER, LEARNER, LOOKING, OTHER, PEER } from '../quorum/zookeeper-rows.ts';
 
@@ -36,6 +37,7 @@ const deny = (...addresses: string[]): DnsAnswer => ({
 function startMember(settings: Partial<EvaluationSettings> = {}) {
   const scans = startScans(settings);
   let nowMs = 0;
+  let attemptFails = 0;
   let brief: ShortLivedConnection[] = [];
   // Only the connections on the quorum port carry heartbeats.
   const busyPorts = [2888];
@@ -47,6 +49,10 @@ function startMember(settings: Partial<EvaluationSettings> = {}) {
         remote: { address: remote, port: remotePort },
       };
       brief.push({ ...ends, goneMs: nowMs });
+    },
+    /** Adds a connection attempt to each peer that is refused, and leaves no socket. */
+    refuse() {
+      attemptFails += 2;
     },
     /** Lets the connections on the election port carry data too. */
     exchangeVotes() {
@@ -64,7 +70,7 @@ function startMember(settings: Partial<EvaluationSettings> = {}) {
         scans.scan(
           nowMs,
           { ...table, listeners, brief },
-          { names: new Map(Object.entries(names)) },
+          { names: new Map(Object.entries(names)), counters: counters({ attemptFails }) },
         );
       }
       const { report } = scans.last();
@@ -220,6 +226,39 @@ test('a server that keeps exiting is named during its short runs, until it has j
   assert.equal(running.first?.code, 'server-keeps-exiting');
   assert.equal(running.page?.code, 'server-restarted');
   assert.equal(run(10, LEARNER).first, undefined);
+});
+
+test('a partition replaces a crash loop once the server has stayed up', () => {
+  const { run } = startMember();
+  for (let restart = 0; restart < 3; restart += 1) {
+    run(8, ELECTING);
+    run(20, []);
+  }
+  const partitioned = [...LOOKING, dial(PEER), dial(OTHER)];
+  assert.equal(run(15, partitioned).first?.code, 'server-keeps-exiting');
+  const { first, page } = run(50, partitioned);
+  assert.equal(first?.code, 'peer-connecting');
+  assert.equal(page?.code, 'packets-lost');
+});
+
+test('a server that is killed every 90 s is named during the whole of each run', () => {
+  const { run } = startMember();
+  for (let restart = 0; restart < 2; restart += 1) {
+    run(90, ELECTING);
+    run(5, []);
+  }
+  assert.equal(run(100, ELECTING).first?.code, 'server-keeps-exiting');
+});
+
+test('a connection that closed as the outage began does not hide the refusals, but later ones do', () => {
+  const { run, closeAtOnce, refuse } = startMember();
+  run(20, LEARNER);
+  closeAtOnce(POD, 41_000, PEER, 3888);
+  run(20, LOOKING);
+  refuse();
+  assert.equal(run(20, LOOKING).first?.code, 'peers-refuse-connections');
+  closeAtOnce(POD, 41_001, PEER, 3888);
+  assert.equal(run(10, LOOKING).first?.code, 'no-quorum');
 });
 
 test('planned restarts after which the member rejoins are no crash loop', () => {

@@ -20,10 +20,10 @@ export function detectRefusedAttempts(evaluation: Evaluation): FindingWithoutSev
   if (quorumStatus.role !== 'looking' && quorumStatus.role !== 'member') return null;
   if (quorumStatus.inQuorumByLinks.kind !== 'out' || !hasOutageExceededGracePeriod(evaluation))
     return null;
-  if (peerEndings.size > 0) return null;
   if (peerTable.links.some((link) => isConnectionSeenInTwoScans(link, history))) return null;
-  // During an election, a member is refused by a leader that has not opened its port yet.
+  // An election closes connections too, and its leader refuses them until it has opened its port.
   const sinceMs = getEndOfElectionGraceMs(evaluation);
+  if (peerEndings.values().some(({ seenMs }) => seenMs >= sinceMs)) return null;
   const oldest = counterSamples.find(({ atMs }) => atMs >= sinceMs);
   const failed =
     (observation.counters.attemptFails ?? 0) - (oldest?.counters.attemptFails ?? Infinity);
