@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { SrvrResponse } from '../../../src/common/model/evidence.ts';
 import type { Report } from '../../../src/common/model/report.ts';
 import type { Socket, TcpInfo } from '../../../src/common/model/socket.ts';
 import {
@@ -13,6 +14,7 @@ import {
   unanswered,
 } from '../connections/rows.ts';
 import { withTcpInfo } from '../connections/tcp-info.ts';
+import { srvr } from '../quorum/asked-evidence.ts';
 import {
   createSizedEnsemble,
   getFinding,
@@ -33,11 +35,13 @@ function scanEverySecond(
   [from, to]: readonly [number, number],
   getTcpInfo: TcpInfoProvider,
   rows: readonly Socket[] = LEADER,
+  answer?: SrvrResponse,
 ): Report {
   let report: Report | null = null;
   for (let second = from; second <= to; second += 1) {
     const table = withTcpInfo(buildTable(rows), (one) => getTcpInfo(second, one));
-    report = scans.scan(second * 1_000, rows, { table });
+    const queryResults = answer ? srvr(answer, second * 1_000) : {};
+    report = scans.scan(second * 1_000, rows, { table, queryResults });
   }
   assert.ok(report !== null);
   return report;
@@ -168,8 +172,10 @@ function loseLargePackets() {
   const sacked: TcpInfoProvider = () => ({ sackedSegments: 1 });
   scanEverySecond(scans, [0, 2], sacked, STUCK);
   scanEverySecond(scans, [3, 5], sacked, [...member(POD, 'other'), unanswered(LINK, 5, 20_000)]);
-  return (seconds: [number, number], rows: Socket[]) =>
-    listCodes(scanEverySecond(scans, seconds, (second) => ({ receivedBytes: second }), rows));
+  return (seconds: [number, number], rows: Socket[], answer?: SrvrResponse) =>
+    listCodes(
+      scanEverySecond(scans, seconds, (second) => ({ receivedBytes: second }), rows, answer),
+    );
 }
 
 test('mtu-black-hole outlasts its socket and a short return to the quorum', () => {
@@ -178,6 +184,20 @@ test('mtu-black-hole outlasts its socket and a short return to the quorum', () =
   assert.equal(scan([21, 29], [...member(POD, 'other'), LINK])[0], 'mtu-black-hole');
   assert.equal(scan([30, 60], member(POD, 'other'))[0], 'mtu-black-hole');
   assert.equal(scan([61, 70], member(POD, 'other'))[0], 'no-quorum');
+});
+
+test('mtu-black-hole lasts through failed synchronizations while the peer stays connected', () => {
+  const scan = loseLargePackets();
+  const electing = [...member(POD, 'other'), row(`${POD}:3888`, `${PEER}:1`)];
+  assert.equal(scan([6, 150], electing)[0], 'mtu-black-hole');
+  assert.equal(scan([151, 160], electing)[0], 'no-quorum');
+});
+
+test('a server that leaves data unread ends mtu-black-hole only if it does not answer', () => {
+  const closed = { ...LINK, state: 'close_wait', rxQueueBytes: 81 } as const;
+  const rows = [...member(POD, 'other'), closed];
+  assert.ok(!loseLargePackets()([6, 30], rows).includes('mtu-black-hole'));
+  assert.equal(loseLargePackets()([6, 30], rows, { kind: 'not-serving' })[0], 'mtu-black-hole');
 });
 
 test('mtu-black-hole does not explain a later outage, an exit or the loss of small packets', () => {

@@ -100,6 +100,8 @@ export type LargePacketLosses = ReadonlyMap<Address, LargePacketLoss>;
 
 /** A server that times out on a stuck connection opens another one, which shows the loss again within this time. */
 const RETENTION_MS = 60_000;
+/** A stuck synchronization of a single segment shows no loss. While the peer stays connected, several in a row may fail. */
+const CONNECTED_RETENTION_MS = 150_000;
 /** A member can rejoin with small packets alone, and then works until its next large write has stalled. */
 const RECOVERY_MS = 10_000;
 
@@ -117,11 +119,17 @@ export function updateLargePacketLosses(
   const losesSmallPackets = (address: Address): boolean =>
     sockets.links.some((link) => link.peer === address && isConnectUnanswered(link, history)) ||
     (groupSocketsByPeer(sockets).get(address) ?? []).some(isStalledOnSmallPacket);
+  const getRetentionMs = (address: Address): number =>
+    groupSocketsByPeer(sockets)
+      .get(address)
+      ?.some(({ state }) => state === 'established')
+      ? CONNECTED_RETENTION_MS
+      : RETENTION_MS;
   const hasRecovered = nowMs - (workingSinceMs ?? nowMs) >= RECOVERY_MS;
   const losses = new Map(
     [...before].filter(
       ([address, { seenMs }]) =>
-        !hasRecovered && nowMs - seenMs <= RETENTION_MS && !losesSmallPackets(address),
+        !hasRecovered && nowMs - seenMs <= getRetentionMs(address) && !losesSmallPackets(address),
     ),
   );
   const { quorum } = input.settings.profile;

@@ -1,5 +1,4 @@
 import type { Socket } from '../../../common/model/socket.ts';
-import type { ServerFault } from '../../../common/model/vocabulary.ts';
 import { formatFindingRemedy } from '../../../common/problems/finding-remedies.ts';
 import { formatDuration } from '../../../common/util/pure/duration.ts';
 import { formatNameList, truncateList } from '../../../common/util/pure/lists.ts';
@@ -12,6 +11,7 @@ import {
   type RecentTraffic,
 } from '../../quorum/connections/traffic.ts';
 import type { Evaluation } from '../../quorum/evaluation.ts';
+import { getFreshServerStatus } from '../../quorum/local/server-faults.ts';
 import { formatPeer, formatSockets } from '../format.ts';
 import type { FindingWithoutSeverity, ProblemDetector } from './finding.ts';
 
@@ -22,16 +22,15 @@ export const NETWORK_DETECTORS: readonly ProblemDetector[] = [
   detectSlowPeer,
 ];
 
-/** No loss of packets causes these faults. */
-const FAULTS_OF_THE_PROCESS: readonly (ServerFault | null)[] = [
-  'not-running',
-  'port-closed',
-  'hung',
-];
+/** No loss of packets causes these faults. A leader that waits for its followers also leaves data unread, but it still answers. */
+function hasFaultOfTheProcess({ quorumStatus: { fault }, observation }: Evaluation): boolean {
+  const isWaiting = getFreshServerStatus(observation)?.status.state === 'not-serving';
+  return fault === 'not-running' || fault === 'port-closed' || (fault === 'hung' && !isWaiting);
+}
 
 function detectMtuBlackHole(evaluation: Evaluation): FindingWithoutSeverity | null {
-  const { largePacketLosses, history, quorumStatus } = evaluation;
-  const isUnexplained = !FAULTS_OF_THE_PROCESS.includes(quorumStatus.fault);
+  const { largePacketLosses, history } = evaluation;
+  const isUnexplained = !hasFaultOfTheProcess(evaluation);
   const losses = [...largePacketLosses].filter(
     ([, { seenMs }]) => isUnexplained || seenMs === history.nowMs,
   );
