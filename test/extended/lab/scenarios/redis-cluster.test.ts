@@ -14,8 +14,9 @@ describe('three masters of Redis Cluster', { skip }, () => {
   });
   after(() => ensemble.stop());
 
+  // Redis pings a random peer each second, and is only sure to ping each one after half its node timeout of 15 s.
   it('detects an isolated member', () =>
-    testIsolatedMember(ensemble, 0, { notReadyWithinMs: 4000, timeoutMs: 14_000 }));
+    testIsolatedMember(ensemble, 0, { notReadyWithinMs: 10_000, timeoutMs: 14_000 }));
   it('detects a killed member and its recovery', () =>
     testKilledMember(ensemble, 1, { notReadyWithinMs: 1500, timeoutMs: 3000 }));
   it('detects a hung server', () =>
