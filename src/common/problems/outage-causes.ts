@@ -126,7 +126,7 @@ export const OUTAGE_SENTENCES: Readonly<Record<MemberCause | OutageReason, Outag
   'port-closed': defineCause('The server has not opened all its ports on'),
   'former-voters': defineCause('The server still counts the voters of former pods on'),
   'mesh-path-failed': defineCause('New connections through the service mesh fail on'),
-  // The sidecar of a stopped server reports that itself, with a sentence that ranks higher.
+  // If a peer's server has stopped, that peer's sidecar reports `server-stopped`, which ranks higher.
   'peers-refuse': defineCause(
     'A firewall, a proxy or a stopped server rejects the connection attempts of',
   ),

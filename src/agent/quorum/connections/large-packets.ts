@@ -100,7 +100,10 @@ export type LargePacketLosses = ReadonlyMap<Address, LargePacketLoss>;
 
 /** A server that times out on a stuck connection opens another one, which shows the loss again within this time. */
 const RETENTION_MS = 60_000;
-/** A stuck synchronization of a single segment shows no loss. While the peer stays connected, several in a row may fail. */
+/**
+ * Applies while the peer is still connected. A follower can fail to sync several times in a row without new
+ * evidence, because the loss of a large TCP segment shows only if a smaller one gets through after it.
+ */
 const CONNECTED_RETENTION_MS = 150_000;
 /** A member can rejoin with small packets alone, and then works until its next large write has stalled. */
 const RECOVERY_MS = 10_000;

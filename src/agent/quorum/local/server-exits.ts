@@ -27,7 +27,7 @@ export const NO_SERVER_EXITS: ServerExits = {
 const MIN_EXITS = 2;
 /** The kubelet waits at most five minutes before it restarts a container. */
 const RECENT_MS = 360_000;
-/** A server has stopped exiting once it has run for this long, and for twice as long as before. */
+/** A crash loop counts as over once the server has run for this long, and for twice as long as its previous run. */
 const MIN_STABLE_RUN_MS = 60_000;
 
 export function updateServerExits(

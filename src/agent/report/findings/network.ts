@@ -22,7 +22,10 @@ export const NETWORK_DETECTORS: readonly ProblemDetector[] = [
   detectSlowPeer,
 ];
 
-/** No loss of packets causes these faults. A leader that waits for its followers also leaves data unread, but it still answers. */
+/**
+ * Returns true for a fault of the server process, which lost packets cannot explain. A leader that waits for its
+ * followers leaves data unread like a hung server, but it still answers status requests.
+ */
 function hasFaultOfTheProcess({ quorumStatus: { fault }, observation }: Evaluation): boolean {
   const isWaiting = getFreshServerStatus(observation)?.status.state === 'not-serving';
   return fault === 'not-running' || fault === 'port-closed' || (fault === 'hung' && !isWaiting);

@@ -8,12 +8,12 @@ import { getEndOfElectionGraceMs, hasOutageExceededGracePeriod } from './grace-p
 import { formatFilteredPorts } from './mesh/remedies.ts';
 import { explainMesh } from './quorum-causes/mesh.ts';
 
-/** A server that has backed off dials each peer once a minute, and the counter's samples cover two minutes. */
+/** A server without a quorum may retry each peer only once a minute, and the sidecar keeps two minutes of the counter's values. */
 const MIN_FAILED_ATTEMPTS = 2;
 
 /**
  * The counter covers every connection of the pod. The finding therefore needs a member that has no quorum, and
- * no socket or memory of one that would show another reason.
+ * no current or recent peer connection that would show another cause.
  */
 export function detectRefusedAttempts(evaluation: Evaluation): FindingWithoutSeverity | null {
   const { quorumStatus, observation, counterSamples, peerTable, peerEndings, history } = evaluation;
@@ -21,13 +21,13 @@ export function detectRefusedAttempts(evaluation: Evaluation): FindingWithoutSev
   if (quorumStatus.inQuorumByLinks.kind !== 'out' || !hasOutageExceededGracePeriod(evaluation))
     return null;
   if (peerTable.links.some((link) => isConnectionSeenInTwoScans(link, history))) return null;
-  // An election closes connections too, and its leader refuses them until it has opened its port.
+  // Ignore the first seconds of the outage, because a normal leader election also closes and refuses connections.
   const sinceMs = getEndOfElectionGraceMs(evaluation);
   if (peerEndings.values().some(({ seenMs }) => seenMs >= sinceMs)) return null;
   const oldest = counterSamples.find(({ atMs }) => atMs >= sinceMs);
-  const failed =
-    (observation.counters.attemptFails ?? 0) - (oldest?.counters.attemptFails ?? Infinity);
-  if (oldest === undefined || failed < MIN_FAILED_ATTEMPTS) return null;
+  if (oldest === undefined || oldest.counters.attemptFails === null) return null;
+  const failed = (observation.counters.attemptFails ?? 0) - oldest.counters.attemptFails;
+  if (failed < MIN_FAILED_ATTEMPTS) return null;
   const mesh = explainMesh(evaluation);
   const cause =
     "Either the other servers are not running, or a firewall or network policy rejects this pod's peer traffic.";
@@ -48,7 +48,7 @@ export function detectRefusedAttempts(evaluation: Evaluation): FindingWithoutSev
   };
 }
 
-/** A proxy that forwards to a closed port is refused itself, so the counter then says nothing about the peers. */
+/** Drops the finding if the mesh proxy forwards to a closed loopback port, because the failed attempts are then the proxy's own. */
 export function omitExplainedRefusals(
   drafts: readonly FindingWithoutSeverity[],
 ): readonly FindingWithoutSeverity[] {

@@ -40,8 +40,8 @@ const MIN_FAILED_RATIO = 0.2;
  */
 const MAX_RESETS_PER_FAILURE = 3;
 /**
- * A proxy that has delivered connections before needs this many to be suspected. Behind a firewall
- * that rejected its attempts, it sent about 1.15, because it reset only the server's connections.
+ * If a peer connection has worked before, the mesh proxy is suspected only from this number of TCP
+ * resets per failed attempt. A firewall that rejected the attempts caused about 1.15 in a recording.
  */
 const MIN_RESETS_PER_FAILURE_AFTER_SUCCESS = 1.5;
 /**
